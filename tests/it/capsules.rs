@@ -181,7 +181,7 @@ fn committed_capsules_still_fail_also_as_capsules_of_another_version() {
     for path in paths {
         let text = std::fs::read_to_string(&path).expect("it can be read");
         let mut capsule = Capsule::parse(&text).expect("it is a capsule");
-        assert_eq!(capsule.to_json(), text, "{}", path.display());
+        assert_eq!(Capsule::parse(&capsule.to_json()).as_ref(), Ok(&capsule), "{}", path.display());
         capsule.sim_version = 1;
         let replayed = capsule.replay().expect("the build has the bug");
         assert_eq!(replayed.answer, Answer::StillFails, "{}", path.display());

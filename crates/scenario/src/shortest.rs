@@ -1,7 +1,7 @@
-//! Rewrites the steps of a scenario in their shortest form, and with the names of the manual.
+//! Rewrites the text of steps in their shortest form, such as `{ "until": "synced" }`.
 //!
-//! `Serialize` cannot do this: random draws and the signatures of failures are made from its text, which must
-//! therefore stay as it is. Comments and the layout of the text stay too.
+//! `Serialize` writes a predicate in full, because signatures quote it. This module edits a text, so the
+//! comments and the layout of a file stay.
 
 use core::ops::Range;
 use jsonc_parser::ast::{Object, ObjectProp, Value};
@@ -18,25 +18,14 @@ pub fn shortest(text: &str) -> String {
             return text;
         }
 
-        edits.sort_by_key(|(range, _)| range.start);
+        edits.sort_by_key(|range| range.start);
         let mut shorter = String::new();
         let mut copied = 0;
-        for (range, new) in edits {
-            shorter.extend([&text[copied..range.start], new]);
+        for range in edits {
+            shorter.push_str(&text[copied..range.start]);
             copied = range.end;
         }
         text = shorter + &text[copied..];
-    }
-}
-
-/// Returns the name of a field in the manual, if it has another one.
-fn documented_name(owner: &str, field: &str) -> Option<&'static str> {
-    match (owner, field) {
-        // These name two sets of nodes.
-        ("in_config" | "not_in_config" | "report_unreachable", _) => None,
-        (_, "of" | "among" | "node") | ("read" | "reads", "at") => Some("\"nodes\""),
-        (_, "during") => Some("\"for\""),
-        _ => None,
     }
 }
 
@@ -61,14 +50,14 @@ fn stands_alone(owner: &str, field: &str) -> bool {
     )
 }
 
-/// Replacements that do not overlap: a value is changed only once those inside it are in their shortest form.
+/// Parts to remove, which do not overlap: a value is shortened only after those inside it.
 struct Edits<'a> {
     text: &'a str,
-    found: Vec<(Range<usize>, &'static str)>,
+    found: Vec<Range<usize>>,
 }
 
 impl<'a> Edits<'a> {
-    fn of(text: &'a str) -> Vec<(Range<usize>, &'static str)> {
+    fn of(text: &'a str) -> Vec<Range<usize>> {
         let parsed = parse_to_ast(text, &CollectOptions::default(), &ParseOptions::default());
         let Some(tree) = parsed.ok().and_then(|parsed| parsed.value) else { return Vec::new() };
 
@@ -150,10 +139,7 @@ impl<'a> Edits<'a> {
                 Some(inner) => self.keep_only(field, inner),
                 None => self.choice(&field.value),
             },
-            _ => {
-                let range = field.name.start()..field.name.end();
-                self.found.extend(documented_name(owner, name).map(|new| (range, new)));
-            }
+            _ => {}
         }
     }
 
@@ -161,7 +147,7 @@ impl<'a> Edits<'a> {
     fn keep_only(&mut self, outer: &impl Ranged, inner: &impl Ranged) {
         let around = [outer.start()..inner.start(), inner.end()..outer.end()];
         if !around.iter().any(|range| self.text[range.clone()].contains('/')) {
-            self.found.extend(around.map(|range| (range, "")));
+            self.found.extend(around);
         }
     }
 }

@@ -12,8 +12,8 @@ use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 
 /// Implements `Serialize` and `Deserialize` for a struct with a full form and a short one.
 ///
-/// With `$take`, the short form is also written. Do not add that to a type: draws and signatures are made
-/// from the written text.
+/// With `$take`, the short form is also written. Do not add that to a predicate: signatures quote its
+/// written text.
 macro_rules! shorthand {
     ($type:ident, $expected:literal, $short:ty, |$value:ident| $make:expr) => {
         $crate::shorthand::shorthand!($type, $expected, $short, |$value| $make, |_full| None);

@@ -11,23 +11,43 @@ use serde_json::{Value, json};
 const PAIRS: &str = r#"
 { "until": "synced" } = { "until": { "that": { "synced": {} } } }
 { "until": { "committed": "x" } } = { "until": { "that": { "committed": { "command": "x" } } } }
-{ "until": { "synced": [0, 1], "within": "2s" } } = { "until": { "that": { "synced": { "among": [0, 1] } }, "within": "2s" } }
+{ "until": { "synced": [0, 1], "within": "2s" } } = { "until": { "that": { "synced": { "nodes": [0, 1] } }, "within": "2s" } }
 { "assert": { "leader_is": 1, "bind": "a" } } = { "assert": { "that": { "leader_is": { "nodes": 1 } }, "bind": "a" } }
-{ "assert": { "not": { "joint": 0 } } } = { "assert": { "not": { "joint": { "of": 0 } } } }
+{ "assert": { "not": { "joint": 0 } } } = { "assert": { "not": { "joint": { "nodes": 0 } } } }
 { "assert": { "all": [{ "in_config": 2 }] } } = { "assert": { "all": [{ "in_config": { "nodes": 2 } }] } }
 { "until": { "printed": "a/*", "bind": "a" } } = { "until": { "that": { "printed": { "text": "a/*" } }, "bind": "a" } }
 { "assert": { "committed_at": 3 } } = { "assert": { "committed_at": { "index": 3 } } }
 { "assert": { "clients_done": "client 0" } } = { "assert": { "clients_done": { "clients": "client 0" } } }
-{ "always": { "no_leader": 0, "for": "1s" } } = { "always": { "that": { "no_leader": { "among": 0 } }, "during": "1s" } }
+{ "always": { "no_leader": 0, "for": "1s" } } = { "always": { "that": { "no_leader": { "nodes": 0 } }, "for": "1s" } }
 { "if": { "up": 2, "then": ["heal"] } } = { "if": { "that": { "up": 2 }, "then": [{ "heal": {} }] } }
 { "choose": [["heal"], []] } = { "choose": [{ "steps": ["heal"] }, { "steps": [] }] }
 { "call": { "get": "user:1" } } = { "call": { "op": { "get": { "key": "user:1" } } } }
 { "read": "local" } = { "read": { "kind": "local" } }
-{ "read": { "nodes": 1, "kind": "local" } } = { "read": { "at": 1, "kind": "local" } }
+{ "read": { "nodes": 1, "kind": "local" } } = { "read": { "nodes": 1, "kind": "local" } }
 { "await_clients": "client 0" } = { "await_clients": { "clients": "client 0" } }
-{ "crash_at": { "nodes": 0, "operation": 1 } } = { "crash_at": { "node": 0, "operation": 1 } }
+{ "crash_at": { "nodes": 0, "operation": 1 } } = { "crash_at": { "nodes": 0, "operation": 1 } }
 { "campaign": 0 } = { "campaign": { "nodes": 0 } }
 { "sleep": "1s" } = { "sleep": { "for": "1s" } }"#;
+
+#[test]
+fn old_keys_are_read_and_the_documented_ones_are_written() {
+    let schema = schema();
+    for (old, written) in [
+        (r#"{"assert":{"joint":{"of":0}}}"#, r#"{"assert":{"joint":{"nodes":0}}}"#),
+        (r#"{"read":{"at":1,"kind":"local"}}"#, r#"{"read":{"nodes":1,"kind":"local"}}"#),
+        (r#"{"crash_at":{"node":0,"operation":1}}"#, r#"{"crash_at":{"nodes":0,"operation":1}}"#),
+        (
+            r#"{"always":{"that":{"no_leader":{"among":0}},"during":"1s"}}"#,
+            r#"{"always":{"that":{"no_leader":{"nodes":0}},"for":"1s"}}"#,
+        ),
+    ] {
+        let step = serde_json::to_value(Step::from_json(old).unwrap()).unwrap();
+        assert_eq!(step, serde_json::from_str::<Value>(written).unwrap());
+
+        let text = format!(r#"{{ "name": "x", "nodes": 3, "steps": [{old}] }}"#);
+        assert!(matches_schema(&schema, &serde_json::from_str(&text).unwrap(), &schema), "{old}");
+    }
+}
 
 #[test]
 fn a_short_form_is_the_same_step_for_both_readers_and_the_schema() {

@@ -24,28 +24,54 @@ const WITH_SENTENCES: [&str; 7] = [
 ];
 
 /// Capsules whose signatures name a rule.
-const WITH_RULES: [&str; 4] = [
+const WITH_RULES: [&str; 5] = [
     "capsules/operations_v19.json",
     "capsules/no_panic_v19.json",
     "capsules/python_adapter_v19.json",
     "capsules/durable_vote_v56.json",
+    "capsules/old_keys_v56.json",
 ];
 
 pub(super) fn capsule(name: &str) -> Capsule {
     Capsule::parse(&read(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
+/// Returns a stored capsule whose steps have the keys that are written today.
+fn with_documented_keys(name: &str) -> Value {
+    // The events of a schedule are JSON inside a text.
+    let text = read(name).replace(r#"crash_at\":{\"node\""#, r#"crash_at\":{\"nodes\""#);
+    let mut capsule = serde_json::from_str(&text).expect("a capsule is JSON");
+    rename_keys(&mut capsule);
+    capsule
+}
+
+fn rename_keys(value: &mut Value) {
+    for (owner, old) in [("count", "of"), ("role", "of"), ("crash_at", "node"), ("read", "at")] {
+        if let Some(Value::Object(fields)) = value.get_mut(owner)
+            && let Some(nodes) = fields.remove(old)
+        {
+            fields.insert("nodes".to_string(), nodes);
+        }
+    }
+    match value {
+        Value::Object(fields) => fields.values_mut().for_each(rename_keys),
+        Value::Array(items) => items.iter_mut().for_each(rename_keys),
+        _ => {}
+    }
+}
+
 #[test]
 fn the_oldest_capsules_are_read_and_written_the_same() {
     for name in OLDEST {
-        assert_same(&read(name), &serde_json::from_str(&capsule(name).to_json()).expect("a capsule is JSON"));
+        let new = serde_json::from_str(&capsule(name).to_json()).expect("a capsule is JSON");
+        assert_same(&with_documented_keys(name).to_string(), &new);
     }
 }
 
 #[test]
 fn capsules_keep_their_run_when_they_are_written_again() {
     for name in WITH_SENTENCES.into_iter().chain(WITH_RULES) {
-        let old: Value = serde_json::from_str(&read(name)).expect("a capsule is JSON");
+        let old = with_documented_keys(name);
         let new: Value = serde_json::from_str(&capsule(name).to_json()).expect("a capsule is JSON");
 
         for field in ["sim_version", "seed", "events_max", "violation", "digest", "size", "schedule"] {

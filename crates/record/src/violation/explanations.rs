@@ -1,7 +1,7 @@
 //! The fields of [`Facts`] that only explain a violation, and do not identify it.
 
 use super::kind::without_numbers;
-use super::{Detail, Facts, Mismatch, quotes};
+use super::{Detail, Facts, Mismatch, migrate, quotes};
 
 impl Facts {
     /// Returns the facts without the explanations that neither a signature nor a replay depends on.
@@ -40,9 +40,12 @@ impl Facts {
             Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),
 
             // The format of a number or a time may change.
-            Self::AssertFailed { reason, detail, .. }
-            | Self::UntilTimedOut { reason, detail, .. }
-            | Self::AlwaysFailed { reason, detail, .. } => {
+            Self::AssertFailed { predicate, reason, detail }
+            | Self::UntilTimedOut { predicate, reason, detail, .. }
+            | Self::AlwaysFailed { predicate, reason, detail } => {
+                if let Some(current) = migrate::with_current_keys(self.rule_id(), predicate) {
+                    *predicate = current;
+                }
                 *reason = without_numbers(reason);
                 *detail = None;
             }

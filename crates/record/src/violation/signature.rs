@@ -132,6 +132,7 @@ impl Kind {
         if !self.quoted.is_empty() {
             text.extend([": ", &self.quoted]);
         }
+        let text = migrate::with_current_keys(rule, &text).unwrap_or(text);
         Signature::new(quotes::shortened(rule, &text).unwrap_or(text))
     }
 }

@@ -146,7 +146,7 @@ pub struct DropAfter {
 pub struct Unpin {
     /// Only pins of these nodes' timeouts and of messages that they send. Absent: all.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Option<Target>,
 }

@@ -74,7 +74,7 @@ pub struct HandOver {
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
     pub from: Target,
     /// The nodes that may become the leader.
-    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[serde(rename = "nodes", alias = "among")]
     #[schemars(extend("also" = "among"))]
     pub among: Target,
     /// The answer that the node must give. Default: any.
@@ -110,7 +110,7 @@ impl StepValue for HandOver {
 #[schemars(rename = "Replace", transform = or_target)]
 pub struct Replace {
     /// The member. Must be one node.
-    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[serde(rename = "nodes", alias = "node")]
     #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// The node that takes its place. Must be one node.
@@ -194,7 +194,7 @@ pub struct Administer {
     /// The name of the operation.
     pub operation: Name,
     /// The node to ask, or the one that joins or is removed. Must be one node.
-    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[serde(rename = "nodes", alias = "node")]
     #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// How long it may take. Default 5s.

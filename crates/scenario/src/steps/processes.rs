@@ -120,7 +120,7 @@ impl CrashPoint {
 ]))]
 pub struct CrashAt {
     /// The node. Must be one node.
-    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[serde(rename = "nodes", alias = "node")]
     #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// The operation.
@@ -144,7 +144,7 @@ pub struct CrashAt {
 #[serde(deny_unknown_fields)]
 pub struct KillAt {
     /// The node. Must be one node.
-    #[serde(rename(deserialize = "nodes"), alias = "node")]
+    #[serde(rename = "nodes", alias = "node")]
     #[schemars(extend("also" = "node"))]
     pub node: Target,
     /// The operation.

@@ -66,7 +66,7 @@ pub enum ReadOutcome {
 pub struct Read {
     /// The nodes to ask. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
-    #[serde(rename(deserialize = "nodes"), alias = "at")]
+    #[serde(rename = "nodes", alias = "at")]
     #[schemars(extend("also" = "at"))]
     pub at: Target,
     /// How it is served: `read_index`, `lease`, `follower` or `local`.

@@ -22,6 +22,7 @@
 //! | a rule without an anomaly | the rule with any |
 //! | a revision that went back | also the old values in such answers |
 
+use super::keys::with_current_keys;
 use super::texts::kind_of_signature;
 use crate::raft::Stream;
 use crate::violation::kind::{without_numbers, word};
@@ -37,7 +38,7 @@ const SIGNAL: &str = " was ended by SIG";
 /// Returns today's form of a `stored` signature, if it has another. `rule` is the one that it names.
 pub(in crate::violation) fn current_signature(rule: Option<RuleId>, stored: &str) -> Option<String> {
     match rule {
-        Some(rule) => shortened(rule, stored),
+        Some(rule) => shortened(rule, stored).or_else(|| with_current_keys(rule, stored)),
         None => kind_of_signature(stored).map(|kind| kind.signature().to_string()),
     }
 }

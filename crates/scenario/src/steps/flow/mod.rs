@@ -136,7 +136,7 @@ pub struct Always {
     #[schemars(extend("inline" = "Predicate"))]
     pub that: Predicate,
     /// How long.
-    #[serde(rename(deserialize = "for"), alias = "during")]
+    #[serde(rename = "for", alias = "during")]
     #[schemars(extend("also" = "during"))]
     pub during: Span,
 }

@@ -13,7 +13,7 @@ use sim_core::Span;
 #[serde(deny_unknown_fields)]
 pub struct CountOf {
     /// The target whose nodes are counted.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// At least this many.
@@ -128,7 +128,7 @@ pub struct Calls {
 pub struct Reads {
     /// Only reads requested from these nodes. Default: all nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[serde(rename(deserialize = "nodes"), alias = "at")]
+    #[serde(rename = "nodes", alias = "at")]
     #[schemars(extend("also" = "at"))]
     pub at: Option<Target>,
     /// Only reads of this kind.

@@ -23,7 +23,7 @@ pub struct SingleLeader {
     pub is: Option<Target>,
     /// The nodes to check. Default: connected.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[serde(rename = "nodes", alias = "among")]
     #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
     /// The leader's term is above the one remembered under this name.
@@ -41,7 +41,7 @@ pub struct SingleLeader {
 pub struct Among {
     /// The nodes to check. Default: connected.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[serde(rename = "nodes", alias = "among")]
     #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
 }
@@ -54,7 +54,7 @@ shorthand!(Among, "a target, or an object with `nodes`", Target, |nodes| Among {
 #[schemars(rename = "Of", transform = or_target)]
 pub struct Of {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
 }
@@ -67,7 +67,7 @@ shorthand!(Of, "a target, or an object with `nodes`", Target, |nodes| Of { of: n
 pub struct TermIs {
     /// The nodes to check. Each must match. Default: leader.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Option<Target>,
     /// The term is above this number or the term remembered under this name.
@@ -86,7 +86,7 @@ pub struct TermIs {
 #[serde(deny_unknown_fields)]
 pub struct RoleIs {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// The role.
@@ -101,7 +101,7 @@ pub struct RoleIs {
 #[serde(deny_unknown_fields)]
 pub struct VoteIs {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// The one candidate it voted for, or null if it has not voted.

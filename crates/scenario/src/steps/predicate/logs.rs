@@ -20,7 +20,7 @@ pub struct Committed {
     pub on: Option<Count>,
     /// The nodes to check. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[serde(rename = "nodes", alias = "among")]
     #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
 }
@@ -40,7 +40,7 @@ pub struct NotCommitted {
     pub command: String,
     /// The nodes to check. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename(deserialize = "nodes"), alias = "among")]
+    #[serde(rename = "nodes", alias = "among")]
     #[schemars(extend("also" = "among"))]
     pub among: Option<Target>,
 }
@@ -63,7 +63,7 @@ fn command_text(schema: &mut schemars::Schema) {
 #[serde(deny_unknown_fields)]
 pub struct Entries {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Up to which index: `commit`, `applied`, `last` (default), `base` or `snapshot`.
@@ -107,7 +107,7 @@ fn or_index(schema: &mut schemars::Schema) {
 #[serde(deny_unknown_fields)]
 pub struct IndexIs {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// The index is at least this.
@@ -151,7 +151,7 @@ impl Which {
 #[serde(deny_unknown_fields)]
 pub struct Index {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Which index: `commit`, `applied`, `last`, `base` or `snapshot`.
@@ -173,7 +173,7 @@ pub struct Index {
 #[serde(deny_unknown_fields)]
 pub struct LastEntry {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Its index; 0 for an empty log.
@@ -189,7 +189,7 @@ pub struct LastEntry {
 #[serde(deny_unknown_fields)]
 pub struct Amount {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// At least this many.
@@ -208,7 +208,7 @@ pub struct Amount {
 #[serde(deny_unknown_fields)]
 pub struct DiskBytes {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Only this file. Default: all files.

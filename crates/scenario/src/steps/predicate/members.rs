@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct MembersAre {
     /// The nodes to check. Each must match.
-    #[serde(rename(deserialize = "nodes"), alias = "of")]
+    #[serde(rename = "nodes", alias = "of")]
     #[schemars(extend("also" = "of"))]
     pub of: Target,
     /// Checks the configuration in the log at this index, from 1, instead of the one in effect.
