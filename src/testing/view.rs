@@ -206,7 +206,7 @@ impl<M> NodeView<'_, M> {
 
     #[track_caller]
     const fn inside(&self) -> &NodeState {
-        assert!(!self.is_server, "a whole server shows no terms, logs or values: ask it through its client");
+        assert!(!self.is_server, "a server shows no terms, logs or values: ask it through its client");
         self.state
     }
 

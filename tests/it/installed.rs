@@ -149,7 +149,6 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
         page.starts_with("# What a pass means\n") && page.contains("](seaworthy manual go#stalls)"),
         "{page}"
     );
-    assert_eq!(printed(&empty, "manual client-protocol", 0), printed(&empty, "manual clients", 0));
     assert!(printed(&empty, "manual cheks", 2).contains("checks"));
 
     let index = printed(&empty, "manual", 0);
@@ -159,11 +158,7 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
     let mut count = 0;
     for (path, source) in texts(&[".rs", ".jsonc"]).into_iter().filter(|(path, _)| is_product(path)) {
         for rest in source.split("`seaworthy manual ").skip(1) {
-            let page = match rest.split('`').next().unwrap() {
-                // This old name is part of a death message, so changing it would change digests.
-                "client-protocol" => "clients",
-                page => page,
-            };
+            let page = rest.split('`').next().unwrap();
             assert!(
                 page == "PAGE" || index.lines().any(|line| line.starts_with(&format!("{page} "))),
                 "{path}: {page}"

@@ -88,11 +88,11 @@ fn read_pages(directory: &Path, prefix: &str) -> io::Result<Vec<Page>> {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
 
     /// The manual of this checkout, and no other files.
-    pub(crate) const CHECKOUT: Bundle = Bundle {
+    const CHECKOUT: Bundle = Bundle {
         sources: concat!(env!("CARGO_MANIFEST_DIR"), "/../.."),
         examples: &[],
         templates: &[],

@@ -188,8 +188,7 @@ pub(crate) fn announces_panic(line: &[u8]) -> bool {
 fn follows_panic(line: &str) -> bool {
     let is_of_runtime =
         ["note: ", "stack backtrace:", "thread '"].iter().any(|start| line.starts_with(start));
-    let logged = LogLine::parse(line);
-    let is_logged = !line.starts_with(' ') && (logged.is_error() || logged.is_below_error());
+    let is_logged = !line.starts_with(' ') && LogLine::parse(line).severity().is_some();
     line.is_empty() || is_of_runtime || is_logged
 }
 

@@ -149,7 +149,7 @@ impl Duties {
             _ if order.deadline <= fx.now() => "the command could not start in time",
             _ if !self.is_open => "the server has not started, or is shutting down",
             _ if self.all.len() >= DUTIES_MAX => "too many commands run on the node",
-            None => "the table of the node's role or version has no such command",
+            None => "the server configuration of the node's role or version has no such command",
             Some(index) => return self.all.push(Duty::new(index, Some(order), 0)),
         };
         self.reply(&order, Reply::NoEffect(why.into()), fx);

@@ -100,7 +100,7 @@ fn an_outage_names_an_after_start_that_still_runs() {
         project.set(&format!("{SEALED}operator.after_start = [['sh', '-c', '{script}']]"));
 
         let output = project.ends("run story.json --seed 1", 1, &["FAIL convergence"]);
-        assert_eq!(output.contains("on node 0, the table's `after_start`"), still_runs, "{output}");
+        assert_eq!(output.contains("on node 0, the hook `after_start`"), still_runs, "{output}");
         assert_eq!(output, project.ends("run story.json --seed 1", 1, &[]));
     }
 }
@@ -280,7 +280,7 @@ fn after_start_gives_a_warning_exactly_if_it_has_not_succeeded_before_the_last_r
         let (before, _) = before_writes.rsplit_once(r#"get "a""#).unwrap();
         let is_in_time = before.matches("`after_start` has succeeded").count() == 2;
         let warning =
-            output.lines().find_map(|it| it.strip_prefix("  on node 0, the table's `after_start` "));
+            output.lines().find_map(|it| it.strip_prefix("  on node 0, the hook `after_start` "));
         assert_eq!(warning.is_none(), is_in_time, "{output}");
         warnings.push(warning.unwrap_or_default().to_string());
     }

@@ -76,7 +76,8 @@ fn assert_reported(project: &Project, texts: &[&str]) -> String {
 fn a_leak_is_reported_with_its_log_and_its_steps_until_it_is_fixed() {
     needs!(native_engine);
     let project = project("leak", "leak");
-    let signature = "no_verdict: node: the program needs more than # MiB; raise `memory` in its table\"";
+    let signature =
+        "no_verdict: node: the program needs more than # MiB; raise `memory` in the server configuration\"";
     let texts = ["raise `memory`", LAST_LINE, "kill node 0", "no verdict in 2 of 2 runs", signature];
     let capsule = assert_reported(&project, &texts);
 

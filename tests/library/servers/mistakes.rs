@@ -108,7 +108,7 @@ fn what_a_server_or_its_client_lacks_is_named() {
     let store = || Cluster::builder().server(server());
     let keyless = || Cluster::builder().server(server().client(client_of_the_queue));
 
-    assert_has(&failure(|| _ = store().start().node(0).term()), &["a whole server shows no terms"]);
+    assert_has(&failure(|| _ = store().start().node(0).term()), &["a server shows no terms"]);
     assert_has(&failure(|| drop(store().service::<Queue>())), &["needs a client with `execute`"]);
     assert_has(&failure(|| _ = keyless().start().wait_for_leader()), &["needs a client with `leader`"]);
     assert_has(&failure(|| _ = keyless().start().put("x", "1")), &["lacks the operation"]);

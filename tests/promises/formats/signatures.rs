@@ -53,3 +53,53 @@ fn an_entry_with_an_old_form_of_a_signature_covers_its_failure() {
     ];
     assert_covered("projects/old_signatures/seaworthy.toml", &failures);
 }
+
+fn no_verdict(hindrance: &Value, what: &str) -> Signature {
+    signature(json!({ "rule": "no_verdict", "hindrance": hindrance, "what": what }))
+}
+
+fn limit(what: &str) -> Signature {
+    no_verdict(&json!("node"), what)
+}
+
+#[test]
+fn an_entry_with_the_old_words_of_a_message_covers_its_failure() {
+    let outage = |error: &str| signature(json!({ "rule": "no_service", "within": "60s", "error": error }));
+    let impossible = |reason: &str| signature(json!({ "rule": "step_impossible", "reason": reason }));
+    let failures = [
+        no_verdict(&json!("table"), "the hook `setup` has not succeeded"),
+        limit("the program needs more than 64 MiB; raise `memory` in the server configuration"),
+        limit(
+            "the program has more data on its disk than the simulator holds; raise `disk` in the server \
+             configuration",
+        ),
+        limit(
+            "the program changes `/etc/a`, but `files` and `folders` of the server configuration are \
+             read-only; set `writable = true` for the file in `files`, or put it into the image",
+        ),
+        limit(
+            "a goroutine computes beyond the simulator's work limit, and may be in an endless loop; see \
+             `seaworthy-go manual library-reference`",
+        ),
+        no_verdict(
+            &json!({ "client": 4 }),
+            "it has given no result in 30s, not even an error after `timeout_ms`; see `seaworthy manual \
+             clients`",
+        ),
+        outage("the hook `after_start` has not succeeded"),
+        outage("the server configuration of the node's role or version has no such command"),
+        impossible("there is no `role a`: see the `roles` of the server configuration"),
+        impossible("store is a server, which has its own timers"),
+        impossible("builtin is not a server"),
+        impossible("only the lines of Go programs and servers are recorded"),
+        death("exit with status 1: I0101 bye, after it logged: F0101 no index", "db.go:60"),
+    ];
+    assert_covered("projects/old_words/seaworthy.toml", &failures);
+}
+
+/// A capsule has the message itself, and gets its signature from that.
+#[test]
+fn the_stored_facts_of_a_message_have_the_signature_of_its_current_words() {
+    let stored = limit("raise `disk` in its table; see `seaworthy-go manual go-system`");
+    assert_eq!(stored.as_str(), "no_verdict: node: raise `disk` in the server configuration");
+}

@@ -218,7 +218,7 @@ fn an_entry_is_proposed_only_if_it_could_accept_a_run_that_has_none() {
         (accepted(&[]), FailedRun { evidence: Evidence::new(), ..failed(&[NO_VERDICT]) }, true),
         (accepted(&[]), FailedRun { evidence: Evidence::new(), ..stale() }, false),
         (accepted(&[]), FailedRun { fails_check_steps: true, ..stale() }, false),
-        (accepted(&[]), failed(&["no_verdict: table: a mistake"]), false),
+        (accepted(&[]), failed(&["no_verdict: server_configuration: a mistake"]), false),
         (accepted(&[entry(1, STALE)]), stale(), false),
         (with_bug(&[]), stale(), false),
         (with_bug(&[]), FailedRun { fails_without_bug: true, ..stale() }, true),

@@ -7,15 +7,10 @@ use crate::{Exit, Failure};
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::escaped;
 
-/// The names by which two death messages cite the manual, and their pages. Signatures quote those messages,
-/// so their words cannot change.
-const CITED_AS: [(&str, &str); 2] = [("client-protocol", "clients"), ("go-system", "library-reference")];
-
 /// Returns the name of the page that a name or a link, such as `docs/servers.md#the-client`, leads to.
 fn page_name(link: &str) -> &str {
     let file = link.split_once('#').map_or(link, |(file, _)| file);
-    let name = file.trim_start_matches("../").trim_start_matches("docs/").trim_end_matches(".md");
-    CITED_AS.into_iter().find(|(cited, _)| *cited == name).map_or(name, |(_, page)| page)
+    file.trim_start_matches("../").trim_start_matches("docs/").trim_end_matches(".md")
 }
 
 fn text_of<'a>(pages: &'a [Page], page: &str) -> Option<&'a str> {
@@ -64,16 +59,6 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bundle::tests::CHECKOUT;
-
-    #[test]
-    fn the_names_in_death_messages_lead_to_pages() {
-        let pages = CHECKOUT.pages().unwrap();
-        for (cited, _) in CITED_AS {
-            assert!(text_of(&pages, cited).is_none(), "{cited} needs no entry");
-            assert!(text_of(&pages, page_name(cited)).is_some(), "{cited}");
-        }
-    }
 
     #[test]
     fn a_link_leads_to_its_page() {

@@ -396,13 +396,13 @@ impl Encode for Directive {
 }
 
 /// Leaves out `is_lenient`, so that a run without a note has the same digest when it is checked strictly.
-/// Leaves out `bootstraps`, which the digests of stored runs lack.
 impl Encode for NodeRules {
     #[inline]
     fn encode(&self, digest: &mut Digest) {
-        let Differences { configuration_on_apply, late_sends, inherited_commit_index, bootstraps: _ } =
+        let Differences { configuration_on_apply, late_sends, inherited_commit_index, bootstraps } =
             self.differences;
-        let flags = [configuration_on_apply, late_sends, inherited_commit_index, self.send_limits.is_some()];
+        let has_limits = self.send_limits.is_some();
+        let flags = [bootstraps, configuration_on_apply, late_sends, inherited_commit_index, has_limits];
         let unreported = self.unreported.iter().fold(0, |bits, kind| bits | 1 << *kind as u32);
         digest.pair(flags.into_iter().fold(0, |bits, flag| bits << 1 | u64::from(flag)), unreported);
         if let Some(SendLimits { messages, bytes, overdue, message }) = self.send_limits {

@@ -122,8 +122,7 @@ impl LogLine {
         Vec::from_iter(level.chain([self.message_and_error()]).chain(self.fields.clone())).join(" ")
     }
 
-    /// Returns the level of the line, if it has one. It knows more forms than [`Self::is_error`], which
-    /// cannot change because digests and stored signatures depend on it.
+    /// Returns the level of the line, if it has one.
     #[must_use]
     pub fn severity(&self) -> Option<Severity> {
         let text = self.level.as_ref().unwrap_or(&self.message);
@@ -133,11 +132,15 @@ impl LogLine {
         let mut in_capitals =
             words.take(WORDS_BEFORE_LEVEL_MAX).filter(|it| !it.contains(char::is_lowercase));
 
-        // A sentence such as "panic recovered" says nothing about the end of the program.
+        // A sentence such as "panic recovered" is at most an error: the program may go on.
         let is_sentence = first.contains(char::is_lowercase) && text.starts_with(&format!("{first} "));
-        Severity::of_letter(text)
-            .or_else(|| Severity::named(first).filter(|level| !is_sentence || *level != Severity::Fatal))
-            .or_else(|| in_capitals.find_map(Severity::named))
+        let named = match Severity::named(first) {
+            Some(Severity::Fatal) if is_sentence => {
+                ERRORS.contains(&first.to_lowercase().as_str()).then_some(Severity::Error)
+            }
+            level => level,
+        };
+        Severity::of_letter(text).or(named).or_else(|| in_capitals.find_map(Severity::named))
     }
 
     /// Returns whether a printed line begins the stack of a goroutine: `goroutine 1 [running]:`.
@@ -167,20 +170,7 @@ impl LogLine {
     /// Returns whether the line is an error or worse.
     #[must_use]
     pub fn is_error(&self) -> bool {
-        self.has_level(&ERRORS)
-    }
-
-    /// Returns whether the line names a level below that of an error.
-    #[must_use]
-    pub fn is_below_error(&self) -> bool {
-        self.has_level(&ROUTINE) || self.has_level(&WARNINGS)
-    }
-
-    fn has_level(&self, levels: &[&str]) -> bool {
-        let words =
-            self.level.as_ref().unwrap_or(&self.message).split(|letter: char| !letter.is_alphabetic());
-        let level = words.into_iter().find(|word| !word.is_empty() && *word != "level");
-        level.is_some_and(|level| levels.contains(&level.to_lowercase().as_str()))
+        self.severity() >= Some(Severity::Error)
     }
 
     fn message_and_error(&self) -> String {
@@ -243,6 +233,7 @@ mod tests {
             ("critical section entered", None),
             ("F1234abcd is the new id", None),
             ("fatal: no log", Some(Severity::Fatal)),
+            ("fatal error: no log", Some(Severity::Error)),
             ("panic_on_error = true", None),
             ("é", None),
         ] {

@@ -13,7 +13,7 @@ const LAST_LINE: &str = "; its last line: ";
 const LOCATION: &str = " (at ";
 
 /// The second part of the signature of a mistake in a server configuration.
-const CONFIG: &str = "table";
+const CONFIG: &str = "server_configuration";
 
 /// The same for a change on the host.
 const HOST: &str = "host";

@@ -9,6 +9,7 @@
 //! | the cause of a general error at an exit | it follows [`FIRST_ERROR`] or [`ROOT_CAUSE`] |
 //! | a fatal line that is none of those | it follows the location and [`FATAL_LINE`] |
 //! | a random file name without a digit | `#` |
+//! | our hint at a page of the manual | nothing |
 
 use super::{RuleId, file_names};
 use serde_json::Value;
@@ -38,6 +39,17 @@ pub const FATAL_LINE: &str = ", with the fatal line: ";
 
 /// What ends the message of a child process's death if a new process has survived the same events.
 pub const NOT_AGAIN: &str = ", but not again in a new process";
+
+/// How a hint at a page of the manual begins. It ends with a backquote.
+const HINTS: [&str; 2] = ["; see `seaworthy manual ", "; see `seaworthy-go manual "];
+
+/// Returns a signature without its hints at the manual, so that renaming a page changes no signature.
+pub(super) fn without_hints(signature: String) -> String {
+    let around = HINTS.iter().find_map(|hint| signature.split_once(*hint));
+    let Some((before, rest)) = around else { return signature };
+    let after = rest.split_once('`').map_or("", |(_, after)| after);
+    without_hints([before, after].concat())
+}
 
 /// Returns a message or a signature without [`FATAL_LINE`] and what follows it.
 pub(super) fn without_fatal_line(text: &str) -> &str {

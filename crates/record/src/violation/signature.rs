@@ -22,8 +22,9 @@ pub struct Signature {
 }
 
 impl Signature {
-    pub(super) const fn new(text: String) -> Self {
-        Self { text, stored: None }
+    /// Creates a signature. Stored facts may quote a message with its earlier words, which are replaced.
+    pub(super) fn new(text: String) -> Self {
+        Self { text: quotes::without_hints(migrate::in_current_words(text)), stored: None }
     }
 
     pub(super) fn with_fatal_line(self, line: &str) -> Self {
@@ -73,12 +74,12 @@ impl Signature {
 }
 
 impl From<String> for Signature {
-    fn from(text: String) -> Self {
-        let read = Self::new(text);
-        match migrate::current_signature(read.rule_id(), &read.text) {
-            Some(text) => Self { text, stored: Some(read.text) },
-            None => read,
-        }
+    fn from(stored: String) -> Self {
+        let rule = Self::new(stored.clone()).rule_id();
+        let current = migrate::current_signature(rule, &stored).unwrap_or_else(|| stored.clone());
+        let Self { text, .. } = Self::new(current);
+        let stored = (text != stored).then_some(stored);
+        Self { text, stored }
     }
 }
 

@@ -33,7 +33,7 @@ impl Lack {
             Self::Feature(feature) => format!("{name} lacks {feature}"),
             Self::Threads => format!("{name} is not a Go program or a server, and has no threads to stall"),
             Self::Ability(does) if node.server().is_some() => {
-                format!("{name} is a whole server, which {does}")
+                format!("{name} is a server, which {does}")
             }
             Self::Ability(does) if node.abilities().has_inferred_records => {
                 format!("{name} is a Go program, which {does}")
@@ -91,13 +91,13 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
         Step::Administer(administer) if node.server().is_none() => {
             lacking_operation(&administer.operation, node)
         }
-        Step::AwaitService(_) if node.server().is_none() => Some(Lack::Other("is no whole server")),
+        Step::AwaitService(_) if node.server().is_none() => Some(Lack::Other("is not a server")),
         Step::Provoke(chain) => chain.administer.iter().find_map(|name| lacking_operation(name, node)),
         Step::ResetConnections(_) if !node.abilities().has_sockets => {
             Some(Lack::Other("has no TCP connections"))
         }
         Step::SetClock(set) if set.wall.is_some() && node.server().is_none() => {
-            Some(Lack::Other("is no whole server, and has only one clock"))
+            Some(Lack::Other("is not a server, and has only one clock"))
         }
         Step::Redirect(_) if node.follows(Convention::OrderedTransport) => {
             Some(Lack::Other("has an ordered transport"))

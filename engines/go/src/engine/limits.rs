@@ -12,8 +12,7 @@ use wasmtime::ResourceLimiter;
 /// The memory of the simulated machine: `memorySize` in `go/internal/linux`.
 const SIMULATED_MEMORY: u64 = 1 << 30;
 
-/// Signatures quote this text, so it keeps the old name of the page.
-const SEE_LIMITS: &str = "see `seaworthy-go manual go-system`";
+const SEE_LIMITS: &str = "see `seaworthy-go manual library-reference`";
 
 /// Returns whether the address space of this process is limited, as by `ulimit -v`.
 pub(super) fn has_little_address_space() -> bool {

@@ -52,7 +52,8 @@ pub(super) const fn disk_flags(flags: i32) -> Flags {
 pub(super) fn answer_of(result: FileResult) -> Result<FileAnswer> {
     result.map_err(|error| match error {
         seaworthy_linux::Errno::BeyondLimit => Incomplete::Unsupported(
-            "the program has more data on its disk than the simulator holds; raise `disk` in its table"
+            "the program has more data on its disk than the simulator holds; raise `disk` in the server \
+             configuration"
                 .into(),
         ),
         seaworthy_linux::Errno::BeyondMemory => Incomplete::lacks(format_args!(

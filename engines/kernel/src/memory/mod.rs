@@ -129,7 +129,7 @@ impl Kernel {
         }
         let limit = self.setup.memory_max >> 20;
         Err(Incomplete::Unsupported(format!(
-            "the program needs more than {limit} MiB; raise `memory` in its table"
+            "the program needs more than {limit} MiB; raise `memory` in the server configuration"
         )))
     }
 

@@ -38,8 +38,7 @@ const LINE_MAX: usize = 4 << 20;
 /// The time for which a client's tasks may run out before its first result. A cluster gets longer to serve.
 const SILENCE_MAX: Span = Span::from_secs(30);
 
-/// Signatures quote this text, so it keeps the old name of the page.
-const SEE_MANUAL: &str = "see `seaworthy manual client-protocol`";
+const SEE_MANUAL: &str = "see `seaworthy manual clients`";
 
 /// What a client does if it never describes itself. It continues "the client …".
 pub(crate) const SILENT: &str = "does not answer the `hello` on its standard input: print one line of \

@@ -9,8 +9,8 @@ use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, VirtualTime};
 
-pub(crate) const UNFINISHED: &str = "the table's `after_start` has not succeeded";
-const TOO_LATE: &str = "the table's `after_start` has succeeded only after the last reads began";
+pub(crate) const UNFINISHED: &str = "the hook `after_start` has not succeeded";
+const TOO_LATE: &str = "the hook `after_start` has succeeded only after the last reads began";
 
 impl AdminClient<'_, '_> {
     /// Waits for the commands on all nodes. Returns the first node on which they have not succeeded in time,

@@ -91,7 +91,7 @@ fn unfinished_command(
     past: Past,
 ) -> Option<Reason> {
     if let Some((node, setup)) = cluster.commands.open_setups.iter().next() {
-        let text = "the table's `setup` has not succeeded".into();
+        let text = "the hook `setup` has not succeeded".into();
         return Some(Reason::of_command(*node, text, &setup.obstacle, past));
     }
 

@@ -12,7 +12,7 @@
 //! | the calls of a history in the text | `capsules/injected_bugs_v14/linearizability.json` |
 //! | a death without its kind | `traces/every_record_v7.ndjson` |
 //! | a predicate with an old key | `capsules/old_keys_v56.json` |
-//! | each case of `signatures.rs` | an entry in `projects/old_signatures/seaworthy.toml` |
+//! | each case of `signatures.rs` | an entry in `projects/old_signatures` or `projects/old_words` |
 //!
 //! `../tests/rules.ndjson` has an old text for each row of the table in `texts.rs`.
 
@@ -21,5 +21,5 @@ mod signatures;
 mod texts;
 
 pub(super) use keys::with_current_keys;
-pub(super) use signatures::{current_signature, is_old_value, refines, stands_for};
+pub(super) use signatures::{current_signature, in_current_words, is_old_value, refines, stands_for};
 pub(super) use texts::{calls, death_kind, kind_of_violation, signature_of_text, split_step, with_subject};

@@ -7,6 +7,8 @@
 //! | the sentence of the violation | its rule |
 //! | a message with its stack | its first line |
 //! | a random file name without a digit | `#` |
+//! | "table" and "whole server" in our own messages | see [`PHRASES`] |
+//! | a hint at a page of the manual | nothing |
 //!
 //! These stand for several of today's:
 //!
@@ -16,6 +18,7 @@
 //! | `Error: ""` at an exit | `Error: 'no log'` |
 //! | an exit without its reason, or without the cause of that | [`EARLIER_ERROR`], [`FIRST_ERROR`], [`ROOT_CAUSE`] |
 //! | a death without its fatal line | [`FATAL_LINE`] |
+//! | an exit with a fatal line in a format such as that of glog | that line among the errors before the exit |
 //! | `store+#` | `store+0x1a2b` |
 //! | `main.c:#` | `libraft.so.2+0x1a2b, called from main.c:#` |
 //! | `unknown location` | either of those places, or any place of a signal |
@@ -34,6 +37,31 @@ use crate::violation::{Anomaly, RuleId};
 
 /// What the message of a death by a signal contains.
 const SIGNAL: &str = " was ended by SIG";
+
+/// The earlier words of our own messages that signatures quote, and today's.
+const PHRASES: [(&str, &str); 11] = [
+    ("no_verdict: table: ", "no_verdict: server_configuration: "),
+    ("raise `disk` in its table", "raise `disk` in the server configuration"),
+    ("raise `memory` in its table", "raise `memory` in the server configuration"),
+    ("the table's `files` and `folders`", "`files` and `folders` of the server configuration"),
+    ("the table's `after_start`", "the hook `after_start`"),
+    ("the table's `setup`", "the hook `setup`"),
+    ("the table of the node's role", "the server configuration of the node's role"),
+    ("the `roles` of the server's table", "the `roles` of the server configuration"),
+    ("is a whole server, which", "is a server, which"),
+    ("is no whole server", "is not a server"),
+    ("Go programs and whole servers", "Go programs and servers"),
+];
+
+/// Replaces the earlier words of our own messages in a signature.
+pub(in crate::violation) fn in_current_words(mut signature: String) -> String {
+    for (earlier, current) in PHRASES {
+        if signature.contains(earlier) {
+            signature = signature.replace(earlier, current);
+        }
+    }
+    signature
+}
 
 /// Returns today's form of a `stored` signature, if it has another. `rule` is the one that it names.
 pub(in crate::violation) fn current_signature(rule: Option<RuleId>, stored: &str) -> Option<String> {
@@ -55,6 +83,15 @@ fn stands_for_at_same_place(stored: &str, found: &str) -> bool {
         || refines(found, stored)
         || differ_only_in_json(stored, plain)
         || differ_only_in_reason(stored, plain)
+        || has_fatal_line_as_reason(stored, found)
+}
+
+/// Returns whether the fatal line of a `stored` exit is among the reasons of the same exit that was `found`.
+/// Earlier versions knew fewer formats of a level when they looked for those reasons.
+fn has_fatal_line_as_reason(stored: &str, found: &str) -> bool {
+    let Some((exit, line)) = stored.split_once(FATAL_LINE) else { return false };
+    let plain = without_fatal_line(found);
+    exit != plain && differ_only_in_reason(exit, plain) && found.contains(line)
 }
 
 /// Returns whether a signature that was `found` adds only an anomaly or a fatal line to a `stored` one.

@@ -48,10 +48,10 @@ impl fmt::Display for PredicateError {
             Self::UnsetMark(name) => write!(f, "no mark `{name}` is set yet: `mark` it first"),
             Self::NoClient(client) => write!(f, "there is no {client}: add a `workload` or a `call`"),
             Self::NoRole(target) => {
-                write!(f, "there is no `{target}`: see the `roles` of the server's table")
+                write!(f, "there is no `{target}`: see the `roles` of the server configuration")
             }
             Self::NotShown(why) => write!(f, "{why}: put the predicate under `builtin_only`"),
-            Self::NoLines => f.write_str("only the lines of Go programs and whole servers are recorded"),
+            Self::NoLines => f.write_str("only the lines of Go programs and servers are recorded"),
             Self::ForgottenLines => f.write_str(
                 "the oldest of these lines are not kept any more: use `since` with a later `mark`",
             ),

@@ -171,8 +171,8 @@ impl Current<'_> {
             return Errno::EROFS.into();
         }
         Incomplete::Unsupported(format!(
-            "the program changes `{}`, but the table's `files` and `folders` are read-only; set \
-             `writable = true` for the file in `files`, or put it into the image",
+            "the program changes `{}`, but `files` and `folders` of the server configuration are \
+             read-only; set `writable = true` for the file in `files`, or put it into the image",
             path.escape_ascii()
         ))
     }

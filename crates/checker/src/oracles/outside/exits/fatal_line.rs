@@ -60,7 +60,7 @@ impl Candidates {
         for candidate in recent {
             let line = LogLine::parse(candidate.text.trim_start());
             let error = reason(&line);
-            let is_error = line.severity() >= Some(Severity::Error);
+            let is_error = line.is_error();
             if is_error && let Some(cause) = &candidate.root_cause {
                 let cause = reason(&LogLine::parse(cause));
                 return (!message.contains(&cause)).then(|| format!("{error}{ROOT_CAUSE}{cause}"));

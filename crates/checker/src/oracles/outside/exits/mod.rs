@@ -2,8 +2,8 @@
 //!
 //! The reason is the line that it prints as it exits. A server that first closes its files has logged the
 //! reason a little earlier, as an error. If that error lists its causes, or says only that the server ends,
-//! its cause is added. Stored signatures depend on these rules, so a reason that they miss comes after all
-//! that (`fatal_line.rs`), or becomes the cause of the violation, which is in no signature.
+//! its cause is added. A reason that these rules miss comes after all that (`fatal_line.rs`), or becomes the
+//! cause of the violation, which is in no signature.
 
 mod fatal_line;
 
@@ -140,7 +140,7 @@ impl LastLines {
         let recent = self.lines.iter().rev().take_while(move |(at, _)| exit.since(*at) <= DELAY_MAX);
         recent.filter_map(move |(at, line)| {
             let line = LogLine::parse(line);
-            (line.is_error() || *at == exit && !line.is_below_error()).then_some(line)
+            (line.is_error() || *at == exit && line.severity().is_none()).then_some(line)
         })
     }
 }
@@ -198,6 +198,7 @@ mod tests {
         for (lines, expected) in [
             (["ERROR no log", "INFO stopped"], "exit: INFO stopped, after it logged: ERROR no log"),
             (["ERROR no log", "INFO \"cut"], "exit: INFO \"cut\", after it logged: ERROR no log"),
+            (["E0101 no log", "I0101 stopped"], "exit: I0101 stopped, after it logged: E0101 no log"),
             (["INFO started", "WARN giving up"], "exit: WARN giving up"),
             (["ERROR no peer", "cannot open the log"], "exit: cannot open the log"),
             (["INFO started", r#"Error: "no log""#], "exit: Error: 'no log'"),
