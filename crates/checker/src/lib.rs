@@ -13,8 +13,8 @@
 //! | records while a run happens | [`oracles::Judge`], an observer of records |
 //!
 //! [`Property`](seaworthy_record::violation::Property) lists the properties with their sources.
-//! [`cluster_state::ClusterState`] is the state of a cluster after the records so far. [`oracles`] says how to
-//! add a check.
+//! [`cluster_state::ClusterState`] is the state of a cluster after the records so far. [`oracles`] says how
+//! to add a check.
 //!
 //! This crate holds the checks, which run for every event, so optimise it in every profile. The types that
 //! they read are in `seaworthy-record`, which needs no optimisation.

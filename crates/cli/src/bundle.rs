@@ -103,7 +103,7 @@ mod tests {
     #[test]
     fn a_page_in_a_checkout_is_named_by_its_path() {
         let pages = CHECKOUT.pages().unwrap();
-        for wanted in ["SUMMARY", "contributing/design"] {
+        for wanted in ["SUMMARY", "fuzzing"] {
             assert!(pages.iter().any(|(name, text)| name == wanted && text.starts_with("# ")), "{wanted}");
         }
     }

@@ -101,8 +101,8 @@ impl Layout {
     }
 }
 
-/// Wraps phrases like [`seaworthy_record::text::wrap`], but keeps each number in the line of the word before it:
-/// "node 1", "term 2".
+/// Wraps phrases like [`seaworthy_record::text::wrap`], but keeps each number in the line of the word before
+/// it: "node 1", "term 2".
 pub(super) fn wrap(phrases: &[String], width: usize) -> Vec<String> {
     const NO_BREAK: char = '\u{a0}';
     let glued = |phrase: &String| -> String {

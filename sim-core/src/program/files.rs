@@ -90,8 +90,8 @@ pub struct UnsyncedOperation {
     /// What would have prevented its loss on ext4, besides the order of the journal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub safeguard: Option<Safeguard>,
-    /// Whether it directly follows the Raft event `commit`. It then stores only the commit index or the state
-    /// machine, and Raft does not require either to be durable.
+    /// Whether it directly follows the event `commit`. It then stores only the commit index or the state
+    /// machine, and neither needs to be durable.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub is_optional: bool,
 }

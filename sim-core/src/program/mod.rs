@@ -1,8 +1,8 @@
-//! The interface between the simulator and a Raft that runs as a whole program, with its own threads, locks
+//! The interface between the simulator and a node that runs as a whole program, with its own threads, locks
 //! and sleeps.
 //!
-//! An engine implements [`Module`] and [`Instance`]. It runs the program and knows nothing of Raft. The
-//! runner exchanges frames with the program, and knows nothing of the engine.
+//! An engine implements [`Module`] and [`Instance`]. It runs the program and knows nothing of its protocol.
+//! The runner exchanges frames with the program, and knows nothing of the engine.
 
 mod engine;
 mod files;

@@ -4,10 +4,10 @@ use crate::Digest;
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
-/// One call on a stack. It prints as `raft.go:312`, or as its function if it has no line.
+/// One call on a stack. It prints as `node.go:312`, or as its function if it has no line.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Frame {
-    /// The function without its package, such as `(*Raft).runLeader`, or its path: `store::Store::apply`.
+    /// The function without its package, such as `(*Node).runLeader`, or its path: `store::Store::apply`.
     pub function: String,
     /// The name of the file, without its directory. It is empty for a program without debug information.
     pub file: String,
@@ -22,8 +22,8 @@ impl Frame {
         Self { function, file: String::new(), line: 0 }
     }
 
-    /// Returns the frame of code without a name, such as `libraft.so.2+0x1a2b`. `address` is the one that its
-    /// file gives it, so it does not depend on where that file is loaded.
+    /// Returns the frame of code without a name, such as `libstore.so.2+0x1a2b`. `address` is the one that
+    /// its file gives it, so it does not depend on where that file is loaded.
     #[must_use]
     pub fn in_stripped_file(file: &str, address: u64) -> Self {
         Self::without_line(format!("{file}+{address:#x}"))
@@ -41,7 +41,7 @@ impl Frame {
         !self.file.is_empty()
     }
 
-    /// Returns the file and the line that a name such as `raft.go:312` means, or `None` for a function.
+    /// Returns the file and the line that a name such as `node.go:312` means, or `None` for a function.
     #[must_use]
     pub fn line_named(pattern: &str) -> Option<(&str, u32)> {
         let (file, line) = pattern.rsplit_once(':')?;
@@ -68,7 +68,7 @@ impl fmt::Display for Frame {
 
 /// A point at which a thread can stall: a call in the program's own code, with the calls that led there.
 ///
-/// It prints as ``before `Lock` at raft.go:312``.
+/// It prints as ``before `Lock` at node.go:312``.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Site {
     /// The function that is called, without package and receiver, such as `Lock` or `StoreLogs`. In a
@@ -136,12 +136,12 @@ mod tests {
 
     #[test]
     fn a_frame_is_named_by_its_line_or_its_function() {
-        let frame = Frame { function: "(*Raft).runLeader".into(), file: "raft.go".into(), line: 312 };
-        let names = ["raft.go:312", "runLeader", "(*Raft).runLeader"];
+        let frame = Frame { function: "(*Node).runLeader".into(), file: "node.go".into(), line: 312 };
+        let names = ["node.go:312", "runLeader", "(*Node).runLeader"];
         assert!(names.iter().all(|name| frame.is(name)));
-        assert!(!["raft.go:31", "aft.go:312", "Leader", "raft.go", ""].iter().any(|name| frame.is(name)));
+        assert!(!["node.go:31", "ode.go:312", "Leader", "node.go", ""].iter().any(|name| frame.is(name)));
         let site = Site { call: "Lock".into(), is_after: false, frames: vec![frame] };
-        assert_eq!(site.to_string(), "before `Lock` at raft.go:312");
+        assert_eq!(site.to_string(), "before `Lock` at node.go:312");
     }
 
     #[test]

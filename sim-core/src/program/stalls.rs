@@ -249,7 +249,8 @@ impl Stalls {
             || self.planned.iter().any(|stall| stall.matches_call(call, is_after))
     }
 
-    /// Returns the [names](crate::program::Frame::is) of the lines and functions at whose start a stall is planned.
+    /// Returns the [names](crate::program::Frame::is) of the lines and functions at whose start a stall is
+    /// planned.
     pub fn planned_lines(&self) -> impl Iterator<Item = &String> {
         let at_lines = self.planned.iter().filter(|stall| stall.matches_call(Site::LINE, false));
         at_lines.filter_map(|stall| stall.frames.first())

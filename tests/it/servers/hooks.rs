@@ -279,8 +279,7 @@ fn after_start_gives_a_warning_exactly_if_it_has_not_succeeded_before_the_last_r
         let (before_writes, _) = output.split_once(r#"put "a" = "probe"#).unwrap();
         let (before, _) = before_writes.rsplit_once(r#"get "a""#).unwrap();
         let is_in_time = before.matches("`after_start` has succeeded").count() == 2;
-        let warning =
-            output.lines().find_map(|it| it.strip_prefix("  on node 0, the hook `after_start` "));
+        let warning = output.lines().find_map(|it| it.strip_prefix("  on node 0, the hook `after_start` "));
         assert_eq!(warning.is_none(), is_in_time, "{output}");
         warnings.push(warning.unwrap_or_default().to_string());
     }

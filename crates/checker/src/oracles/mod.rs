@@ -18,8 +18,8 @@
 //! state machine; and the events that rebuild a node that cannot be cloned.
 //!
 //! **Notes.** A correct Raft may break some rules, always or in one case
-//! ([`Necessity`](seaworthy_record::violation::Necessity)). For a lenient node that is a note. An oracle reports it like
-//! a violation, and then goes on with its other rules.
+//! ([`Necessity`](seaworthy_record::violation::Necessity)). For a lenient node that is a note. An oracle
+//! reports it like a violation, and then goes on with its other rules.
 //!
 //! **What no oracle asserts**, because Raft does not guarantee it:
 //! - Two leaders never exist at the same time. They may, in different terms.
@@ -175,8 +175,7 @@ pub trait Oracle {
     /// The property decides that: [`Property::lacks`] does not read this constant.
     ///
     /// ```
-    /// use seaworthy_checker::{oracles::Reports, violation::Property};
-    /// use seaworthy_record::raft::EventKind;
+    /// use seaworthy_record::{Reports, raft::EventKind, violation::Property};
     ///
     /// let reported = Reports::ALL.without(&[EventKind::Role, EventKind::Commit]);
     /// assert_eq!(Property::CommitLegality.lacks(reported).unwrap().to_string(), "role, commit");

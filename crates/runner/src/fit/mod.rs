@@ -1,4 +1,5 @@
-//! Fits a scenario to a node. `scenario::adapt` has the rules, and this module gives it the runs that it needs.
+//! Fits a scenario to a node. `scenario::adapt` has the rules, and this module gives it the runs that it
+//! needs.
 
 #[cfg(test)]
 mod tests;

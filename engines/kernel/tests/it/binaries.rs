@@ -1,4 +1,4 @@
-//! Reads the programs that real compilers make of `tests/programs/`.
+//! Reads the programs that real compilers make of `tests/binaries/`.
 
 use seaworthy_kernel::binary::{Binary, Owner, Rule};
 use sim_core::RandomStream;
@@ -12,7 +12,7 @@ const CPUID: [u8; 2] = [0x0f, 0xa2];
 fn compile(command: &[&str], source: &str) -> Binary {
     let directory = TempDir::new().expect("a directory can be made");
     let program = directory.path().join("program");
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs").join(source);
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/binaries").join(source);
 
     let output = Command::new(command[0]).args(&command[1..]).arg("-o").arg(&program).arg(source).output();
     let output = output.expect("the compiler is installed");

@@ -46,8 +46,8 @@ use seaworthy_record::raft::{Protocol, Shown};
 use seaworthy_record::record::{Directive, Intervention, MessageFacts, NodeRules, Note, Record};
 use sim_core::{Fault, Interest, MessageId, ProcessId, RecordKind, Span, Stamp, VirtualTime};
 
-/// The oracle for [`Property::Conformance`](seaworthy_record::violation::Property::Conformance), and for the rules of
-/// declared features.
+/// The oracle for [`Property::Conformance`](seaworthy_record::violation::Property::Conformance), and for the
+/// rules of declared features.
 #[derive(Clone, Debug)]
 pub(super) struct Specification {
     /// By node.

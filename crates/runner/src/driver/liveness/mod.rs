@@ -254,14 +254,7 @@ impl<'r, 's> Liveness<'r, 's> {
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_after_disk_errors(&self.nodes_with_failed_disks())?;
 
-                // Shrinking can reset these fields, and keep the core.
-                let shrunk = Live {
-                    agree_first: false,
-                    each_request: false,
-                    queued_calls_max: None,
-                    ..self.live.clone()
-                };
-                let mut draws = self.driver.draws_for(&shrunk);
+                let mut draws = self.driver.draws_for(&"quorum");
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
                 self.deviations.healed_instead = healed_instead(&core, quorum.connectivity);

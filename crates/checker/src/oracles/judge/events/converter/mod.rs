@@ -1,7 +1,7 @@
 //! Converts the events of any Raft implementation into the records that oracles and views read.
 //!
-//! [`seaworthy_record::inference`] supplies the terms, votes, entries and commits that a file leaves out. This module
-//! adds what the simulator would record around a node:
+//! [`seaworthy_record::inference`] supplies the terms, votes, entries and commits that a file leaves out.
+//! This module adds what the simulator would record around a node:
 //!
 //! - If the file does not record `persist`, everything is on disk at once.
 //! - A node that boots while it runs has crashed. If the file does not record boots, all nodes boot at the
