@@ -38,7 +38,7 @@ pub mod testing;
 #[doc(inline)]
 pub use cli::main;
 pub use seaworthy_failure::SIM_VERSION;
-pub use seaworthy_outcome::{Outcome, RunWarning, RunWarningKind, Verdict, WarningKind};
+pub use seaworthy_outcome::{Outcome, RunStats, RunWarning, RunWarningKind, Verdict, WarningKind};
 pub use seaworthy_runner::{Limits, Run, Unavailable};
 pub use seaworthy_scenario::Scenario;
 pub use sim_core;
@@ -83,13 +83,13 @@ pub mod record {
 
 /// A scenario, and the types of its fields. Write its steps as JSON.
 pub mod scenario {
-    pub use seaworthy_kv::{Mix, ReadMix, Workload};
+    pub use seaworthy_kv::{Mix, ReadMix, ServerWork, Workload};
     pub use seaworthy_record::text::diagnostics::FileError;
     pub use seaworthy_scenario::{
         ClockOptions, Connectivity, Core, DiskOptions, Drift, Drill, End, Expect, InitialEntry,
         InitialMembers, InitialSnapshot, InitialState, InvalidScenario, Journal, Keep, LinkRule, Live, Name,
-        NetworkOptions, NodeKey, Past, Pin, ProgramOptions, Quorum, RaftChange, RaftOptions, Scenario, Seed,
-        Step, StorageOptions, Target, Verb,
+        NetworkOptions, NodeKey, Past, Periodic, Pin, ProgramOptions, Quorum, RaftChange, RaftOptions,
+        Scenario, Seed, Step, StorageOptions, Target, Verb,
     };
 }
 

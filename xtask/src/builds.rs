@@ -19,7 +19,7 @@ use std::sync::OnceLock;
 pub(crate) const EXAMPLES: &[&str] =
     &["designs", "seaworthy-noraft", "seaworthy-openraft", "seaworthy-raft-rs", "small-raft"];
 
-/// The packages of `seaworthy-go`.
+/// The package of `seaworthy-go`.
 pub(crate) const GO: &[&str] = &["seaworthy-go"];
 
 /// The directory of the store on openraft, which is a workspace of its own.
@@ -211,7 +211,7 @@ pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
     BUILD.get(|| {
         let profile = job.size.pick(["dev", "playground", "playground"]);
         let arguments = format!(
-            "build --quiet --locked --profile {profile} --target {} -p seaworthy-module",
+            "build --quiet --locked --profile {profile} --target {} -p seaworthy-playground",
             tools::WASM
         );
         let mut command = match toolchain {
@@ -225,6 +225,6 @@ pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
 
         job.run(command.env("CARGO_TARGET_DIR", side_target("wasm")))?;
         let directory = if profile == "dev" { "debug" } else { profile };
-        Ok(side_target("wasm").join(tools::WASM).join(directory).join("seaworthy_module.wasm"))
+        Ok(side_target("wasm").join(tools::WASM).join(directory).join("seaworthy_playground.wasm"))
     })
 }

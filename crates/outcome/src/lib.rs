@@ -1,6 +1,6 @@
 //! The result of a run: its verdict, its statistics, and what a pass does not show.
 //!
-//! `seaworthy-runner` fills these types and re-exports them. They are data and sentences that are made once
+//! `seaworthy-runner` fills these types. They are data and sentences that are made once
 //! for each run, so this crate is not optimised. It must not know the simulation or a node.
 //!
 //! | module | contents |

@@ -23,11 +23,8 @@
 //! | type | use |
 //! |---|---|
 //! | [`Run`] | configures and starts a run |
-//! | [`Outcome`] | what the run returns: verdict, violations, statistics, digest |
-//! | [`Verdict`] | whether the run met the scenario's expectation |
-//! | [`RunWarning`], [`WarningSum`] | what a pass does not show, and its sum over runs |
+//! | [`Outcome`](seaworthy_outcome::Outcome) | what the run returns: verdict, violations, statistics, digest |
 //! | [`Limits`] | bounds the number of events |
-//! | [`RunStats`] | counts elections, faults that took effect and client operations |
 //! | [`adapt`], [`skip_reason`] | fit a scenario to another Raft implementation |
 //!
 //! The module [`adapter`] connects the Raft node to the simulator, for programs that build their own

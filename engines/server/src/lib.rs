@@ -46,7 +46,7 @@
 //!
 //! # To add a client operation
 //!
-//! `RangeAt` is an example of most steps, and `Dequeue` of step 4.
+//! `RangeAt` is an example of most steps. For step 4, see `Range` for keys, and `Dequeue` for a queue.
 //!
 //! 1. **Describe it** in a row of `crates/node/src/operations/table.rs`. Its names, its encoding, its kind of
 //!    call, its statistics, and its use by the search and by `check-node` follow from that row. The key of
@@ -58,21 +58,28 @@
 //! 3. **Write its calls** in its model in `workload/`, and name them in `workload/dispatch.rs`:
 //!    `further_calls` draws one, `Demand::jobs` makes those of the admin client, and `record_of_job` and
 //!    `answer` record it. If it writes keys of its own, add them to `final_reads` and `is_reserved`. For a
-//!    queue, also let `try_further_operations` in `demands.rs` reach it.
+//!    queue, also let `try_further_operations` in `demands.rs` reach it. A checked read belongs in
+//!    `CHECKED_READS`, so that a node with a failed disk is asked for it.
 //! 4. **Check it**, unless it is recorded as an existing `Call` or `Request`. Add a `Request` in
-//!    `crates/record/src/record/outside.rs`, its words in `wording.rs` next to it, its check in
-//!    `crates/checker/src/oracles/outside/`, and an arm in [`operation_of_request`]. A write or a new
+//!    `crates/record/src/record/outside.rs`, its words in `wording.rs` next to it, and an arm in
+//!    [`operation_of_request`]. In `crates/checker/src/oracles/outside/`, add an arm to `begin_request`. An
+//!    operation on keys also needs one in `Store::request`, or it stays unchecked. The store's search knows
+//!    only reads of exact values, so a weaker read needs its own check in `store/reads.rs`. A write or a new
 //!    `Answer` also needs an arm in `crates/runner/src/observers/requests.rs`, and a new `Answer` one in
 //!    `crates/view/src/narration/progress.rs`. A new rule follows the checklist in
-//!    `crates/record/src/violation/mod.rs`. Unless it is about a log, list it in `outside/agreement.rs`.
+//!    `crates/record/src/violation/mod.rs`. List a rule of `stream_consistency` that is not about a log in
+//!    `outside/agreement.rs`.
 //! 5. **Add it to the client libraries**: `crates/client/src/client.rs`,
 //!    `templates/server/seaworthy_client.py`, and `client.go`, `serve.go` and `lines.go` in `go/client/`. The
 //!    libraries run in the simulation, so a change can alter the digests of their clients.
 //! 6. **Test it** in `engines/native/src/protocol/tests/`, `engines/native/tests/clients/probe.py` and
-//!    `go/client/lines_test.go`. Give a server in `tests/it/servers/` a bug that only this operation finds.
+//!    `go/client/lines_test.go`. Test its check in `outside/tests/`. In `tests/it/servers/raft_store/`, add
+//!    the operation to the server and its client, a bug that only it finds to `server/switches.h`, and a
+//!    scenario to `cases/`.
 //! 7. **Run `SEAWORTHY_BLESS=1 cargo gate -- --include-ignored`**. It writes the reference pages, the schema
-//!    and the expected reports, and fails at the tests that list all operations or weights. Describe the
-//!    operation in `docs/clients.md` and `CHANGELOG.md`, and a new rule in `docs/server-checks.md`.
+//!    and the expected reports, and fails at the tests that list all operations or weights. The row's comment
+//!    becomes the operation's text in the manual. Add a line to `CHANGELOG.md`, and describe a new rule and
+//!    its limits in `docs/server-checks.md`.
 //!
 //! A new field of a task is a `TaskField` in `crates/node/src/operations/mod.rs`, and the Rust library reads
 //! it in `crates/client/src/protocol.rs`. The engines change only for a new kind of [`Argument`] or of

@@ -13,7 +13,7 @@ const PAIRS: [(&str, &str); 3] = [
     ),
     (
         r#"{ "pick": { "name": "a", "count": 1, "from": "all" } }, { "crash": "a" }"#,
-        r#"{ "pick": { "name": "a", "count": 1, "from": "up" } }, { "crash": "a" }"#,
+        r#"{ "pick": { "name": "a", "count": 1, "nodes": "all" } }, { "crash": "a" }"#,
     ),
 ];
 

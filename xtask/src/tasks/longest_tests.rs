@@ -18,7 +18,10 @@ struct Part {
 
 /// Together, these take half of the slow tier's time.
 const PARTS: &[Part] = &[
-    Part { modules: "busy_waits servers::driving", paths: "engines/native/ src/ tests/library/servers/" },
+    Part {
+        modules: "busy_waits servers::driving",
+        paths: "engines/kernel/ engines/native/ engines/trap/ src/ tests/library/servers/",
+    },
     Part { modules: "scenario_files", paths: "crates/scenario/ scenarios/ tests/malformed/" },
     Part {
         modules: "inspecting machines pasting replaying servers::keeping servers::timed text_machine",

@@ -39,6 +39,8 @@
 //!
 //! # Adding an oracle
 //!
+//! These steps add a property. For a further rule of an existing one, see [`seaworthy_record::violation`].
+//!
 //! 1. In `seaworthy-record`, add the property to `violation/property.rs`, the reports that it needs to
 //!    `violation/needs.rs`, and its rules to `violation/facts.rs`.
 //! 2. Write its file in this directory, starting from `commit_monotonic.rs`, and add its row to the table in

@@ -244,7 +244,7 @@ impl Capsule {
         self.shrink_until(|| false, events, &Recordings::default(), observer)
     }
 
-    /// Shrinks as [`Capsule::shrink_within`] does. Once `stop` holds, it keeps the best result so far.
+    /// Shrinks within a budget of `events`. Once `stop` holds, it keeps the best result so far.
     pub fn shrink_until(
         &mut self,
         stop: impl Fn() -> bool + Send + Sync + 'static,

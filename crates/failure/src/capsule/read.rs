@@ -90,7 +90,7 @@ impl Capsule {
         let scheduled = capsule.schedule.scenario(&capsule.scenario, &capsule.violation);
         capsule.check_scenario("schedule", &scheduled)?;
         if let Some(reproduction) = &capsule.reproduction {
-            capsule.check_scenario("reproduction.scenario", &reproduction.scenario)?;
+            capsule.check_scenario("story.scenario", &reproduction.scenario)?;
             if let Err(why) = capsule.check_reproduction(reproduction) {
                 return wrong(format!("its `story` {why}"));
             }

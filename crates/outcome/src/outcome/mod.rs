@@ -100,7 +100,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Returns whether the run has [no verdict](Verdict::Withheld).
+    /// Returns whether the run has [no verdict](Verdict::NoVerdict).
     #[must_use]
     pub fn lacks_verdict(&self) -> bool {
         self.verdict == Verdict::NoVerdict

@@ -4,7 +4,18 @@
 //! exception is the message of a death, which is plain text. Signatures split it at the markers in
 //! `quotes.rs`.
 //!
-//! To add a rule, add its row to `facts.rs`; the compiler and the tests then ask for the rest:
+//! To add a rule to an existing property:
+//!
+//! 1. Add its row to `facts.rs`, with a [`Necessity`].
+//! 2. Add its words to `headline.rs` and `sentence.rs`.
+//! 3. Add an example to `tests/rules.ndjson`, with `facts`, `node` and `signature`.
+//! 4. Report it in the property's oracle in `crates/checker/src/oracles/`, with a test. Add the same
+//!    condition to the oracle's twin in `oracles/reference/`.
+//! 5. If a correct Raft may break it, give the reason in `necessity.rs`, and add a history that breaks only
+//!    this rule to `oracles/judge/notes.rs`. Other Rafts then get a note, unless the check is strict.
+//! 6. Bless `docs/checks.md`, and run `fuzz`, because the built-in node must keep every rule.
+//!
+//! Most rules need no other file of this module:
 //!
 //! | file | decides | may change |
 //! |---|---|---|
@@ -20,10 +31,6 @@
 //! | `migrate/` | what the violations and signatures of earlier versions mean | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
-//!
-//! A new rule also needs an example in this module's `tests/rules.ndjson`. If a correct Raft may break it, it
-//! needs a reason in `necessity.rs`, and a case in the checker's `oracles/judge/notes.rs`. The built-in node
-//! must keep every rule, so run `fuzz` afterwards.
 
 mod anomaly;
 mod as_value;

@@ -45,10 +45,12 @@ const HINTS: [&str; 2] = ["; see `seaworthy manual ", "; see `seaworthy-go manua
 
 /// Returns a signature without its hints at the manual, so that renaming a page changes no signature.
 pub(super) fn without_hints(signature: String) -> String {
-    let around = HINTS.iter().find_map(|hint| signature.split_once(*hint));
-    let Some((before, rest)) = around else { return signature };
-    let after = rest.split_once('`').map_or("", |(_, after)| after);
-    without_hints([before, after].concat())
+    HINTS.iter().fold(signature, |signature, hint| {
+        let mut parts = signature.split(hint);
+        let before = parts.next().unwrap_or_default();
+        let rests = parts.map(|part| part.split_once('`').map_or("", |(_, after)| after));
+        core::iter::once(before).chain(rests).collect()
+    })
 }
 
 /// Returns a message or a signature without [`FATAL_LINE`] and what follows it.

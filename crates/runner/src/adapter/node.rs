@@ -86,12 +86,6 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         self.server.service.behind()
     }
 
-    /// Whether the state machine is held.
-    #[must_use]
-    pub const fn holds_applies(&self) -> bool {
-        self.server.service.is_held()
-    }
-
     /// Whether a joint configuration is in force that the leader leaves by itself.
     #[must_use]
     pub fn leaves_joint(&self) -> bool {

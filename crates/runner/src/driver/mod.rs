@@ -268,7 +268,7 @@ impl<'s> Driver<'s> {
     /// Returns the random draws with which a step decides about a `subject`, such as a target or a range.
     ///
     /// Their key is the verb and the subject, so the step's other fields do not count. Pass values, not a
-    /// struct: the names of its fields would become a part of the key.
+    /// struct of the file format: the names of its fields would become a part of the key.
     pub(crate) fn draws(&mut self, step: &Step, subject: &impl serde::Serialize) -> RandomStream {
         self.draws_for(&BTreeMap::from([(step.verb(), subject)]))
     }

@@ -5,4 +5,4 @@ go 1.24
 
 require seaworthy v0.0.0
 
-replace seaworthy => ../../../../../go
+replace seaworthy => ../../../../go

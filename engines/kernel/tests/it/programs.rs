@@ -49,7 +49,7 @@ impl Program {
         let program = Self(TempDir::new().expect("a directory can be made"));
         let go = || {
             let mut command = Command::new("go");
-            command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../go/go/tests/linux"));
+            command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../go/tests/linux"));
             // It needs only the standard library, so it downloads nothing.
             command.env("GOTOOLCHAIN", "local").env("GOWORK", "off");
             command

@@ -92,15 +92,20 @@ impl Text {
     ///
     /// If the source cannot be read.
     pub fn new(mut source: Box<dyn Read>) -> io::Result<Self> {
-        // The decoder does not say which mark it has found.
-        let mut start = Vec::new();
-        Read::take(&mut source, 2).read_to_end(&mut start)?;
-        let is_utf16 = matches!(start[..], [0xff, 0xfe] | [0xfe, 0xff]);
+        // The decoder waits for three bytes, but a program that types into the debugger may send only two. It
+        // also does not say which mark it has found.
+        let mut first = Vec::new();
+        Read::take(&mut source, 1).read_to_end(&mut first)?;
+        let is_ascii = first.is_ascii();
+        let is_utf16 = matches!(first[..], [0xfe | 0xff]);
 
-        let source = Cursor::new(start).chain(source);
-        let decoder = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(source);
+        let mut decoder: Box<dyn Read> = Box::new(Cursor::new(first).chain(source));
+        if !is_ascii {
+            let mut builder = DecodeReaderBytesBuilder::new();
+            decoder = Box::new(builder.utf8_passthru(true).strip_bom(true).build(decoder));
+        }
         Ok(Self {
-            decoder: Box::new(decoder),
+            decoder,
             checks: Some(Checks::new(is_utf16)),
             bytes: vec![0; CHUNK],
             used: 0,

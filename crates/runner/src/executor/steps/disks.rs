@@ -6,7 +6,7 @@ use crate::driver::Halt;
 use crate::executor::Executor;
 use seaworthy_scenario::{
     DiskOperation, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, LoseFile, MisdirectWrite, Nodes, Rot,
-    SlowDisk, Step,
+    SlowDisk, Step, Target,
 };
 use sim_core::{DiskQuality, Fault, FileId, FsyncMode, Latency, OperationFault, ProcessId, Unsynced};
 
@@ -15,6 +15,13 @@ const fn offset(at: FilePlace) -> Option<u64> {
         FilePlace::Offset(offset) => Some(offset),
         FilePlace::Random => None,
     }
+}
+
+/// The key of the draw of a `rot`. Capsules of servers replay it, so it is independent of the file format.
+#[derive(serde::Serialize)]
+struct RotKey<'a> {
+    nodes: &'a Target,
+    file: File,
 }
 
 impl Executor<'_> {
@@ -164,7 +171,7 @@ impl Executor<'_> {
         for process in self.annotate_step(step, &rot.nodes, "")? {
             let file = self.file_of(process, rot.file)?;
             let offset = offset(rot.at);
-            self.driver.draws(step, &(&rot.nodes, rot.file)).shuffle(&mut order);
+            self.driver.draws_for(&RotKey { nodes: &rot.nodes, file: rot.file }).shuffle(&mut order);
             let count = usize::try_from(rot.bits).unwrap_or(usize::MAX).min(order.len());
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);
             let fault = Fault::FlipBits { process, file: Some(file), offset, bits: Some(bits) };

@@ -12,7 +12,7 @@ use seaworthy_record::record::MESSAGE_KINDS;
 use seaworthy_record::violation::{Detail, Facts};
 use seaworthy_scenario::{
     Always, Assert, BoundNodes, Branch, If, Name, Pick, Predicate, PredicateError, PredicateWords, Sleep,
-    Step, Stop, Until, Which,
+    Step, Stop, Target, Until, Which,
 };
 use sim_core::ProcessId;
 use sim_core::order::sort;
@@ -24,6 +24,14 @@ const INDEXES: [Which; 5] = [Which::Commit, Which::Applied, Which::Last, Which::
 
 /// The reason why a name cannot be bound to the subject of a predicate.
 const NOT_ABOUT_ONE: &str = "the predicate is not about one node";
+
+/// The key of the draw of a `pick`. Capsules of servers replay it, so it is independent of the file format.
+#[derive(serde::Serialize)]
+struct PickKey<'a> {
+    name: &'a Name,
+    count: u16,
+    from: &'a Target,
+}
 
 impl Executor<'_> {
     pub(super) fn branch(&mut self, condition: &If) -> Result<(), Halt> {
@@ -232,7 +240,9 @@ impl Executor<'_> {
             let why = format!("{} nodes match `{}` now, not enough to pick {count}", nodes.len(), pick.from);
             return Err(self.driver.impossible(why));
         }
-        self.driver.draws(step, &pick.name).shuffle(&mut nodes);
+        self.driver
+            .draws_for(&PickKey { name: &pick.name, count: pick.count, from: &pick.from })
+            .shuffle(&mut nodes);
         nodes.truncate(count);
         sort(&mut nodes);
         self.driver

@@ -1,5 +1,7 @@
 //! Writes the reference of scenario files as Markdown, from their schema and from example scenarios.
 //!
+//! It is in the program because users ask for it with `schema --format markdown`.
+//!
 //! This module lays out the page. The text about a field is the documentation of its type.
 
 mod examples;
