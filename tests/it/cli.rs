@@ -98,9 +98,10 @@ fn errors_have_the_documented_exit_codes() {
     let large = temporary("large.ndjson");
     let endless = temporary("large.json");
     for (file, bytes) in [(&large, (1 << 30) + 1), (&endless, (1 << 20) + 1)] {
-        std::fs::File::create(file)
-            .and_then(|file| file.set_len(bytes))
-            .expect("sparse files can be created");
+        // A file that begins with zeros is refused as no text.
+        std::fs::write(file, " ".repeat(100)).expect("the file can be written");
+        let file = std::fs::OpenOptions::new().write(true).open(file).expect("the file exists");
+        file.set_len(bytes).expect("sparse files can be created");
     }
     expect(
         &["show", large.to_str().expect("the path is UTF-8")],
@@ -339,7 +340,7 @@ fn scenarios_can_be_read_from_a_pipe() {
     assert_eq!(output.status.code(), Some(3), "{}", text(&output.stdout));
     assert!(text(&output.stderr).contains("this is a capsule"), "{}", text(&output.stderr));
     let mut shell = std::process::Command::new("sh");
-    let script = r#"printf '{ "name": "\377" }' | "$0" check /dev/stdin"#;
+    let script = r#"printf '{ "name": "\377" }' | "$0" validate /dev/stdin"#;
     let output = shell.args(["-c", script]).arg(program().get_program()).output().expect("there is a shell");
     assert_eq!(output.status.code(), Some(3));
     let error = text(&output.stderr);

@@ -157,7 +157,8 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
     };
     let mut count = 0;
     for (path, source) in texts(&[".rs", ".jsonc"]).into_iter().filter(|(path, _)| is_product(path)) {
-        for rest in source.split("`seaworthy manual ").skip(1) {
+        // Where a string ends after those words, the code looks for hints.
+        for rest in source.split("`seaworthy manual ").skip(1).filter(|rest| !rest.starts_with('"')) {
             let page = rest.split('`').next().unwrap();
             assert!(
                 page == "PAGE" || index.lines().any(|line| line.starts_with(&format!("{page} "))),

@@ -396,7 +396,7 @@ fn a_second_answer_to_one_event_is_named() {
 fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
     // The script runs only after the shortest sleep. The first seeds, which `fuzz` tries alone, do not draw
     // that.
-    let sleeps = [3, 4, 1, 2].map(|time| format!(r#"{{ "steps": [{{ "sleep": "{time}ms" }}] }}"#)).join(",");
+    let sleeps = [3, 1, 4, 2].map(|time| format!(r#"{{ "steps": [{{ "sleep": "{time}ms" }}] }}"#)).join(",");
     let steps = &format!(r#"{{ "choose": [{sleeps}] }}, {{ "campaign": 1 }}"#);
     for (script, code, gives_up) in [
         ("echo debug >&2", 0, false),

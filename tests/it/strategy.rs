@@ -57,7 +57,9 @@ proptest! {
 fn failures_are_shrunk_into_a_capsule_and_print_a_replay_line() {
     let mut runner = TestRunner::new(fixed(500));
     let calls = std::cell::Cell::new(0u32);
-    let result = runner.run(&search(), |mut scenario| {
+    let result = runner.run(&search(), |drawn| {
+        // Without its test, a scenario is replayed from a file.
+        let mut scenario = Scenario::parse("drawn.json", &drawn.to_text()).expect("it is valid");
         scenario.mutation = Some("truncate_on_any_append".to_string());
         let checked = check_in(&scenario, directory());
         calls.set(calls.get() + u32::from(checked.is_err()));

@@ -91,7 +91,8 @@ fn a_failure_is_shrunk_once_while_proptest_shrinks_other_inputs() {
 fn a_registered_raft_is_replayed_by_its_test() {
     let node = crate::raft::implementation("registered", "1", true);
     seaworthy::node::register(node.clone());
-    let message = found(search().prop_map(|mut scenario| {
+    let message = found(seeds().prop_map(|seed| {
+        let mut scenario = draw(seed).seeded(seaworthy::scenario::Seed(seed));
         seaworthy_runner::adapt(&mut scenario, node.declaration());
         scenario
     }));

@@ -11,7 +11,6 @@ mod figures;
 #[cfg(feature = "cli")]
 pub mod file;
 mod loose_ends;
-mod migrate;
 mod read;
 #[cfg(test)]
 mod tests;

@@ -202,6 +202,8 @@ fn the_first_pending_event_happens_next() {
             let Due::At(due) = next.when else { continue };
             let (stamp, record) = &recording.records(event + 1)[0];
             let is_it = match (&next.what, record) {
+                // It waits there without a record.
+                (EventKind::Message { id, .. }, _) if world.is_paused(id.to) => continue,
                 (
                     EventKind::Message { id, .. },
                     Record::Delivered { id: heard, .. } | Record::Dropped { id: heard, .. },

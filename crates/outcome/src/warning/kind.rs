@@ -88,7 +88,10 @@ impl From<IdleStep> for RunWarning {
 /// Defines the kinds and their facts. A row has the name, the summary and the fields. A `serde` attribute
 /// before it sets its key in JSON.
 macro_rules! kinds {
-    ($($(#[$key:meta])? $kind:ident $summary:literal $({ $($(#[$doc:meta])+ $field:ident: $type:ty,)+ })?,)+) => {
+    ($(
+        $(#[$key:meta])? $kind:ident $summary:literal
+        $({ $($(#[$doc:meta])+ $field:ident: $type:ty,)+ })?,
+    )+) => {
         /// A kind of [`RunWarning`]. Reports list them in this order.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
@@ -102,7 +105,11 @@ macro_rules! kinds {
         #[serde(tag = "kind", rename_all = "snake_case")]
         #[non_exhaustive]
         pub enum WarningFacts {
-            $(#[doc = concat!("Says: ", $summary, ".")] $(#[$key])? $kind $({ $($(#[$doc])+ $field: $type,)+ })?,)+
+            $(
+                #[doc = concat!("Says: ", $summary, ".")]
+                $(#[$key])?
+                $kind $({ $($(#[$doc])+ $field: $type,)+ })?,
+            )+
         }
 
         impl RunWarningKind {

@@ -4,7 +4,7 @@
 //! times do not count. The path of a failed step counts without its numbers: `steps[3]` and `steps[7]` both
 //! become `steps[#]`.
 
-use super::{Facts, Response, RuleId, SecondLeader, migrate, offsets, quotes};
+use super::{Facts, Response, RuleId, SecondLeader, offsets, quotes};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -43,8 +43,7 @@ impl Kind {
 
     /// Returns what a step asked for, without the reason why it failed.
     pub(super) fn demand(self) -> (RuleId, Vec<String>, String) {
-        let subject = migrate::with_current_keys(self.rule, &self.subject).unwrap_or(self.subject);
-        (self.rule, self.words, subject)
+        (self.rule, self.words, self.subject)
     }
 }
 

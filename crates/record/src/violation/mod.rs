@@ -222,7 +222,10 @@ impl Violation {
     /// Returns whether the same step found both: one at the same path, or one that asks for the same.
     #[must_use]
     pub fn has_same_step(&self, other: &Self) -> bool {
-        let demand = |violation: &Self| violation.kind().map(Kind::demand);
+        let demand = |violation: &Self| {
+            let (rule, words, subject) = Kind::demand(violation.kind()?);
+            Some((rule, words, migrate::with_current_keys(rule, &subject).unwrap_or(subject)))
+        };
         self.step_path() == other.step_path() || demand(self).is_some_and(|own| Some(own) == demand(other))
     }
 

@@ -1,7 +1,8 @@
 //! Tests of the runs that pass the cluster from one quorum to the next.
 
-use super::{assert_valid, with_everything};
+use super::{RUNS, assert_valid, offering_everything, with_everything};
 use crate::servers::is_chain;
+use crate::{Strategy, draw_for};
 use seaworthy_outcome::Verdict;
 use seaworthy_record::record::Record;
 use seaworthy_runner::Run;
@@ -34,7 +35,12 @@ fn chains_have_three_to_seven_quorums_and_some_have_no_write_after_the_first() {
         |chain: &Scenario, is_meant: fn(&Step) -> bool| chain.steps.iter().filter(|it| is_meant(it)).count();
     let quorums = chains.iter().map(|it| count(it, |step| matches!(step, Step::TryUntil(_))));
     assert_eq!(BTreeSet::from_iter(quorums), BTreeSet::from_iter(3..=7));
-    assert!(chains.iter().filter(|it| count(it, is_write) == 1).count() > 4);
+
+    // These are rare, so their count needs more seeds.
+    let node = offering_everything();
+    let more = (0..4 * RUNS).map(|seed| draw_for(Strategy::Portfolio, seed, &node));
+    let with_one_write = more.filter(|it| is_chain(it) && count(it, is_write) == 1).count();
+    assert!(with_one_write > 16, "{with_one_write}");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! The results of one chunk: its runs, and the trials that follow them.
 
-use super::{Evidence, RunFigures, migrate};
+mod migrate;
+
+use super::{Evidence, RunFigures};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::words::full_seed;
 use seaworthy_fuzz::Tally;
