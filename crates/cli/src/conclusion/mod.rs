@@ -15,6 +15,7 @@ use crate::Exit;
 
 /// The result of a whole command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::enum_variant_names, reason = "the manual says \"no verdict\"")]
 pub(crate) enum Verdict {
     Pass,
     /// A run has failed, or a capsule has an unexpected result.

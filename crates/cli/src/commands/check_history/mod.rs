@@ -58,7 +58,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
     let mut documents = Vec::new();
     for (name, history) in &histories {
         let model = match &args.initial {
-            Some(initial) => model.clone().starting_with(value_named(&history, initial)),
+            Some(initial) => model.clone().starting_with(value_named(history, initial)),
             None => model.clone(),
         };
         let checked = check(history, &model, args.budget);
