@@ -154,7 +154,7 @@ fn the_liveness_check_is_skipped_if_no_quorum_can_start() {
     let (outcome, records) = play(3, &damaged("[0, 1]"), 1);
     let why = outcome.excused().expect("no node can be elected");
     assert!(why.contains("nodes 0 and 1 cannot start"), "{why}");
-    assert!(last_mark(&records).contains(&why));
+    assert!(last_mark(&records).contains(why));
 }
 
 #[test]

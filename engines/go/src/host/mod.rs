@@ -41,7 +41,5 @@ mod server;
 mod tests;
 mod value;
 
-pub(crate) use description::DescriptionError;
-pub(crate) use error::ConnectError;
 pub(crate) use library::{implementation, is_answer_field};
 pub(crate) use server::server_implementation;

@@ -1,8 +1,9 @@
 //! A server and a client without a network: all instances of a run share one store.
 
+use crate::host::error::ConnectError;
 use crate::host::frames::ToProgram;
+use crate::host::server_implementation;
 use crate::host::value::Value;
-use crate::host::{ConnectError, server_implementation};
 use seaworthy_node::{FaultTolerance, Implementation, Setting, TimeoutRange};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::record::DeclaredEvents;

@@ -1,8 +1,9 @@
 //! A program for tests, whose nodes do what a script says and nothing else.
 
+use crate::host::error::ConnectError;
 use crate::host::frames::ToProgram;
+use crate::host::implementation;
 use crate::host::value::Value;
-use crate::host::{ConnectError, implementation};
 use seaworthy_node::Implementation;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::record::{Note, ProgramNote, Record};
