@@ -282,6 +282,8 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         Exit::Violation if search.is_some() => Some("regress"),
         Exit::Violation => None,
         _ if search.is_some() || replayed.answer == Answer::Reproduced => None,
+        // Its steps may have drawn other values.
+        _ if capsule.sim_version != seaworthy_failure::SIM_VERSION => Some("regress"),
         // The program may have been edited.
         _ => abilities(&capsule.scenario).is_sensitive_to_edits.then_some("regress"),
     };

@@ -1,6 +1,7 @@
 //! Checks a capsule as a regression test: a fixed bug must stay fixed, and an injected bug must still fail.
 
 use super::{Answer, Capsule, NearbySearch, Replayed};
+use crate::SIM_VERSION;
 use crate::recordings::Recordings;
 use crate::shrink::as_it_ran;
 use crate::undecided::why_undecided;
@@ -126,11 +127,12 @@ impl Capsule {
         let mut replayed = self.replay_after_changes(recordings)?;
         let binary_note = self.binary_note(&replayed.outcome);
         let is_same_run = matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
-        // The small capsule of a test has only one run, which may need luck in another version.
-        let may_be_unlucky = self.reproduction.is_none()
-            && self.test.is_some()
-            && self.version_note().is_some()
-            && replayed.answer == Answer::Fixed;
+        // Another simulator may draw other values for the steps. The small capsule of a test has only one
+        // run, which may need luck in another version of the node too.
+        let is_small = self.reproduction.is_none() && self.test.is_some();
+        let may_draw_otherwise =
+            self.sim_version != SIM_VERSION || (is_small && self.version_note().is_some());
+        let may_be_unlucky = may_draw_otherwise && replayed.answer == Answer::Fixed;
         let needs_search = (abilities(&self.scenario).is_sensitive_to_edits || may_be_unlucky)
             && !is_same_run
             && !replayed.outcome.lacks_verdict();

@@ -16,6 +16,7 @@ mod installs;
 mod pending;
 mod probe;
 mod promises;
+mod quorum_key;
 mod repetition;
 
 pub(crate) use budget::snapshot_parts;
@@ -30,6 +31,7 @@ use crate::driver::{Driver, Halt};
 use crate::kind::{Recovered, RunningNode, running};
 use crate::observers::{Cluster, all_nodes, state_of};
 use core::{EVERY_NODE, NodeFacts, Survey};
+use quorum_key::QuorumKey;
 use repetition::Repetition;
 use seaworthy_node::{BUILTIN, Difference};
 use seaworthy_record::record::{Cause, Members, Role};
@@ -254,7 +256,7 @@ impl<'r, 's> Liveness<'r, 's> {
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_after_disk_errors(&self.nodes_with_failed_disks())?;
 
-                let mut draws = self.driver.draws_for(&"quorum");
+                let mut draws = self.driver.draws_for(&QuorumKey::of(self.live));
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
                 self.deviations.healed_instead = healed_instead(&core, quorum.connectivity);

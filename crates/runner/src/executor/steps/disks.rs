@@ -22,6 +22,18 @@ const fn offset(at: FilePlace) -> Option<u64> {
 struct RotKey<'a> {
     nodes: &'a Target,
     file: File,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    at: Option<FilePlace>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bits: Option<u32>,
+}
+
+impl<'a> RotKey<'a> {
+    fn of(rot: &'a Rot) -> Self {
+        let at = (rot.at != FilePlace::Random).then_some(rot.at);
+        let bits = (rot.bits != 1).then_some(rot.bits);
+        Self { nodes: &rot.nodes, file: rot.file, at, bits }
+    }
 }
 
 impl Executor<'_> {
@@ -171,7 +183,7 @@ impl Executor<'_> {
         for process in self.annotate_step(step, &rot.nodes, "")? {
             let file = self.file_of(process, rot.file)?;
             let offset = offset(rot.at);
-            self.driver.draws_for(&RotKey { nodes: &rot.nodes, file: rot.file }).shuffle(&mut order);
+            self.driver.draws_for(&RotKey::of(rot)).shuffle(&mut order);
             let count = usize::try_from(rot.bits).unwrap_or(usize::MAX).min(order.len());
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);
             let fault = Fault::FlipBits { process, file: Some(file), offset, bits: Some(bits) };
