@@ -144,7 +144,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
     expect(&["replay", as_text(&suite.join("fixed.json"))], 5, "not reproduced");
     capsule["sim_version"] = 1.into();
     write("fixed.json", &capsule);
-    expect(&["regress", as_text(suite)], 0, "fixed.json  fixed\n");
+    expect(&["regress", as_text(suite)], 0, "fixed.json  not found in 1000 nearby runs\n");
     expect(
         &["replay", as_text(&suite.join("fixed.json"))],
         0,
