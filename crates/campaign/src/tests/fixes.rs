@@ -124,7 +124,8 @@ fn impossible_events_count_as_a_fix_only_with_the_option_and_a_search_that_finds
         (&impossible, false, false, (vec![], false, Standing::NotReproduced)),
         (&impossible, true, false, (vec![100], true, Standing::AsExpected)),
         (&impossible, true, true, (vec![100], true, Standing::NotReproduced)),
-        (&fixed, true, false, (vec![], false, Standing::AsExpected)),
+        // The capsule is from another version, whose steps may have drawn other values.
+        (&fixed, true, false, (vec![100], false, Standing::AsExpected)),
     ] {
         let mut lengths = Vec::new();
         let search = &mut |runs| {
