@@ -145,11 +145,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
     capsule["sim_version"] = 1.into();
     write("fixed.json", &capsule);
     expect(&["regress", as_text(suite)], 0, "fixed.json  not found in 1000 nearby runs\n");
-    expect(
-        &["replay", as_text(&suite.join("fixed.json"))],
-        0,
-        "fixed: every recorded event could be repeated",
-    );
+    expect(&["replay", as_text(&suite.join("fixed.json"))], 0, "PASS not found in 1000 nearby runs");
 
     // An injected bug that is no longer reproduced.
     capsule = serde_json::from_str(&whole).expect("JSON");

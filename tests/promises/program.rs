@@ -104,7 +104,9 @@ pub(crate) fn scratch() -> PathBuf {
 pub(crate) fn directory(name: &str) -> PathBuf {
     let directory = scratch().join(name);
     // It may be left from an earlier test run.
-    let _ = fs::remove_dir_all(&directory);
+    if directory.exists() {
+        fs::remove_dir_all(&directory).expect("the directory can be removed");
+    }
     copy(&stored(""), &directory);
     directory
 }

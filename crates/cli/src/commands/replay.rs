@@ -14,6 +14,7 @@ use crate::reports::{capsules, seeds};
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_campaign::failed_run;
+use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::capsule::{
     Answer, Capsule, NearbySearch, RegressError, Regression, Replayed, Standing,
 };
@@ -234,7 +235,11 @@ fn look_for_failure(
         } else {
             capsule.replay_recorded(recordings)
         }?;
-        return Ok(FailureStatus { what: replayed.answer.describe(capsule), replayed, search: None });
+        // Another simulator may have drawn other values for the steps.
+        let may_be_unlucky = replayed.answer == Answer::Fixed && capsule.sim_version != SIM_VERSION;
+        if !may_be_unlucky {
+            return Ok(FailureStatus { what: replayed.answer.describe(capsule), replayed, search: None });
+        }
     }
 
     let options = &NearbyOptions::default();
@@ -282,8 +287,6 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         Exit::Violation if search.is_some() => Some("regress"),
         Exit::Violation => None,
         _ if search.is_some() || replayed.answer == Answer::Reproduced => None,
-        // Its steps may have drawn other values.
-        _ if capsule.sim_version != seaworthy_failure::SIM_VERSION => Some("regress"),
         // The program may have been edited.
         _ => abilities(&capsule.scenario).is_sensitive_to_edits.then_some("regress"),
     };
