@@ -97,7 +97,7 @@ pub use {
 #[doc(hidden)]
 pub use {
     digest::{Checkpoint, Checkpoints},
-    panics::{catch, catch as catch_panic, catch_first, mute_panics, take_last_panic},
+    panics::{catch_first, catch_panic, mute_panics, take_last_panic},
     ratio::RatioError,
     time::SpanError,
 };

@@ -90,7 +90,7 @@ pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
     interrupt::survive_size_limit();
     let mut output = Output::new(&cli.common);
     let context = Context::new(edition);
-    let result = sim_core::catch(|| {
+    let result = sim_core::catch_panic(|| {
         output_paths::check(&cli.command, &mut output)?;
         let _progress = progress::Progress::of_single_runs(&output);
         let _replay = context::replay_by_repeating(Vec::new());

@@ -45,7 +45,7 @@ impl DeathKind {
     ///
     /// # Panics
     ///
-    /// Always. Outside [`catch`](crate::catch), this is an ordinary panic with the message.
+    /// Always. Outside [`catch_panic`](crate::catch_panic), this is an ordinary panic with the message.
     #[cold]
     #[track_caller]
     pub fn raise(self, message: String) -> ! {
@@ -61,16 +61,16 @@ impl DeathKind {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::catch;
+    use crate::catch_panic;
 
     #[test]
     fn the_kind_of_a_death_does_not_depend_on_its_message() {
-        let raised = catch(|| DeathKind::InvalidAction.raise("x".into())).unwrap_err();
+        let raised = catch_panic(|| DeathKind::InvalidAction.raise("x".into())).unwrap_err();
         let location = format!("sim-core/src/panics/death.rs:{}:", line!() - 1);
         assert_eq!(raised.kind, Some(DeathKind::InvalidAction));
         assert!(raised.place.starts_with(&location), "{}", raised.place);
 
-        let panicked = catch(|| panic!("invalid action: x")).unwrap_err();
+        let panicked = catch_panic(|| panic!("invalid action: x")).unwrap_err();
         assert_eq!(panicked.kind, Some(DeathKind::Panic));
     }
 }

@@ -28,14 +28,14 @@ pub struct PanicReport {
 }
 
 thread_local! {
-    /// Whether this thread is inside [`catch`]. If so, the panic hook stores the location instead of printing
-    /// the panic.
+    /// Whether this thread is inside [`catch_panic`]. If so, the panic hook stores the location instead of
+    /// printing the panic.
     static CATCHING: Cell<bool> = const { Cell::new(false) };
-    /// The location of the panic that the innermost [`catch`] is about to catch.
+    /// The location of the panic that the innermost [`catch_panic`] is about to catch.
     static PLACE: Cell<Option<String>> = const { Cell::new(None) };
     /// The first panic since the innermost [`catch_first`] began.
     static FIRST: Cell<Option<PanicReport>> = const { Cell::new(None) };
-    /// The last panic outside [`catch`].
+    /// The last panic outside [`catch_panic`].
     static UNCAUGHT: Cell<Option<PanicReport>> = const { Cell::new(None) };
     /// Whether such a panic is not printed either.
     static MUTED: Cell<bool> = const { Cell::new(false) };
@@ -56,10 +56,10 @@ const UNKNOWN_LOCATION: &str = "unknown location";
 /// # Errors
 ///
 /// If `body` panics.
-pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
+pub fn catch_panic<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
     install_hook();
 
-    // An outer `catch` has a location here if its panic is unwinding.
+    // An outer `catch_panic` has a location here if its panic is unwinding.
     let outer_place = PLACE.take();
     let was_catching = CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(body));
@@ -69,23 +69,24 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
     result.map_err(|payload| report_of(payload.as_ref(), place))
 }
 
-/// Does the same as [`catch`], for a `body` that catches a panic itself and then panics in other words, as an
-/// async runtime does. Returns the report of the first panic.
+/// Does the same as [`catch_panic`], for a `body` that catches a panic itself and then panics in other words,
+/// as an async runtime does. Returns the report of the first panic.
 ///
 /// # Errors
 ///
 /// If `body` ends with a panic.
 pub fn catch_first<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
     let outer = FIRST.take();
-    let result = catch(body);
+    let result = catch_panic(body);
     let first = FIRST.replace(outer);
     result.map_err(|last| first.unwrap_or(last))
 }
 
-/// Takes the last panic of this thread that happened outside [`catch`].
+/// Takes the last panic of this thread that happened outside [`catch_panic`].
 ///
-/// Panics are recorded from the program's first call of this function or of [`catch`] on. Call it before the
-/// code of interest too, which also discards an older panic. [`std::panic::resume_unwind`] records nothing.
+/// Panics are recorded from the program's first call of this function or of [`catch_panic`] on. Call it
+/// before the code of interest too, which also discards an older panic. [`std::panic::resume_unwind`] records
+/// nothing.
 pub fn take_last_panic() -> Option<PanicReport> {
     install_hook();
     UNCAUGHT.try_with(Cell::take).ok().flatten()
@@ -161,10 +162,10 @@ mod tests {
 
     #[test]
     fn a_panic_is_caught_with_its_message_and_location() {
-        let report = catch(|| panic!("no quorum of {}", 3)).unwrap_err();
+        let report = catch_panic(|| panic!("no quorum of {}", 3)).unwrap_err();
         assert_eq!(report.message, "no quorum of 3");
         assert!(report.place.starts_with("sim-core/src/panics/mod.rs:"), "{}", report.place);
-        assert_eq!(catch(|| 7), Ok(7));
+        assert_eq!(catch_panic(|| 7), Ok(7));
     }
 
     /// Catches a panic when it is dropped.
@@ -172,7 +173,7 @@ mod tests {
 
     impl Drop for CatchesInDrop {
         fn drop(&mut self) {
-            let report = catch(|| panic!("inner")).unwrap_err();
+            let report = catch_panic(|| panic!("inner")).unwrap_err();
             assert_eq!(report.message, "inner");
             assert_ne!(report.place, UNKNOWN_LOCATION);
         }
@@ -185,7 +186,7 @@ mod tests {
 
     #[test]
     fn a_catch_during_unwinding_leaves_the_outer_panic_alone() {
-        let caught = catch(unwind_through_a_catch).unwrap_err();
+        let caught = catch_panic(unwind_through_a_catch).unwrap_err();
         assert_eq!(caught.message, "outer");
         assert_eq!(take_last_panic(), None);
 
@@ -211,7 +212,7 @@ mod tests {
 
     #[test]
     fn the_first_panic_is_reported_if_the_body_replaces_it() {
-        catch(|| panic!("unrelated")).map(|(): ()| ()).unwrap_err();
+        catch_panic(|| panic!("unrelated")).map(|(): ()| ()).unwrap_err();
         let replaced = || {
             panic::catch_unwind(|| panic!("first")).map(|(): ()| ()).unwrap_err();
             panic!("second")
@@ -228,8 +229,8 @@ mod tests {
 
     #[test]
     fn catches_can_be_nested() {
-        let outer = catch(|| {
-            assert!(catch(|| panic!("inner")).is_err());
+        let outer = catch_panic(|| {
+            assert!(catch_panic(|| panic!("inner")).is_err());
             panic!("outer")
         });
         assert_eq!(outer.map(|(): ()| ()).unwrap_err().message, "outer");

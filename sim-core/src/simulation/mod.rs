@@ -27,7 +27,7 @@ pub use world::{Effects, Label, Process};
 
 use crate::chance::Chance;
 use crate::inspect::{DiskStatus, LinkStatus, PendingEvent, ProcessStatus, Stats, TimerControl};
-use crate::panics::catch;
+use crate::panics::catch_panic;
 use crate::queue::Key;
 use crate::record::MarkKind;
 use crate::simulation::world::{SLAB, Scheduled, TAG, World};
@@ -136,7 +136,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// `stop` does. Otherwise returns false, and the time is as after [`Simulation::run_until`].
     pub fn run(&mut self, until: VirtualTime, mut stop: impl FnMut(&Self) -> bool) -> bool {
         loop {
-            let outcome = catch(|| {
+            let outcome = catch_panic(|| {
                 while let Some(key) = self.world.queue.peek().filter(|key| key.due() <= until) {
                     self.world.queue.pop();
                     if self.execute(key) && stop(self) {
@@ -203,7 +203,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             self.world.push_backlog(process, SLAB | slot);
             return true;
         }
-        if let Err(report) = catch(|| self.run_request(process, number, request)) {
+        if let Err(report) = catch_panic(|| self.run_request(process, number, request)) {
             self.handle_panic(report);
         }
         true

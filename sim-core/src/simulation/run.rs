@@ -1,7 +1,7 @@
 //! The event loop, and starting and stopping processes.
 
 use crate::disk::Losses;
-use crate::panics::{PanicReport, catch};
+use crate::panics::{PanicReport, catch_panic};
 use crate::queue::Key;
 use crate::simulation::Simulation;
 use crate::simulation::world::{Condition, Halt, SLAB, Scheduled, Stage, Status, TAG, TIMER, WRITE, World};
@@ -78,7 +78,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let disk = DiskView { files: &files };
         let mut fx = Effects { world: &mut *world, observer, process };
 
-        match catch(|| P::boot(process, life, &configs[process.index()], &disk, &mut fx)) {
+        match catch_panic(|| P::boot(process, life, &configs[process.index()], &disk, &mut fx)) {
             Ok(state) => {
                 processes[process.index()] = Some(state);
                 world.acting = None;

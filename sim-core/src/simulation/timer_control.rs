@@ -1,6 +1,6 @@
 //! Control over a single timer, for tests that need an exact schedule.
 
-use crate::panics::catch;
+use crate::panics::catch_panic;
 use crate::simulation::Simulation;
 use crate::simulation::world::timers::Timer;
 use crate::simulation::world::{TIMER, World};
@@ -29,7 +29,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> TimerControl<'_, P, O> {
         if self.simulation.is_paused(process) {
             let index = u32::try_from(self.index).expect("processes times timers fit in 30 bits");
             self.simulation.world.push_backlog(process, TIMER | index);
-        } else if let Err(report) = catch(|| self.simulation.fire(process, timer)) {
+        } else if let Err(report) = catch_panic(|| self.simulation.fire(process, timer)) {
             self.simulation.handle_panic(report);
         }
         true

@@ -1,7 +1,7 @@
 //! An operation states what must hold afterwards.
 
 use crate::support::scenario;
-use seaworthy::sim_core::{DeathKind, catch};
+use seaworthy::sim_core::{DeathKind, catch_panic};
 use seaworthy::{Outcome, Run, Scenario};
 use seaworthy_fuzz::LIMITS;
 use seaworthy_node::{
@@ -91,5 +91,5 @@ fn a_postcondition_that_has_held_once_is_over_but_not_in_an_earlier_copy() {
     deadlines.check(&true, 0);
     deadlines.check(&false, u64::MAX);
     copy.check(&false, 0);
-    assert!(catch(move || copy.check(&false, 1)).is_err());
+    assert!(catch_panic(move || copy.check(&false, 1)).is_err());
 }

@@ -253,7 +253,7 @@ impl<S: Series> Task<S> {
             Next::End => News::Ended(Ok(Some(state))),
         };
 
-        let news = sim_core::catch(|| match action {
+        let news = sim_core::catch_panic(|| match action {
             Action::Begin => series.begin(index).map_or_else(|| News::Ended(Ok(None)), go_on),
             Action::Resume(state) => go_on(state),
             Action::Add(_, _, Err(panic)) => News::Ended(Err(panic)),
@@ -266,7 +266,7 @@ impl<S: Series> Task<S> {
                 News::Forecast(state, pieces)
             }
             Action::Make(piece, unwanted) => {
-                let made = sim_core::catch(|| series.make(&piece, tools, &unwanted));
+                let made = sim_core::catch_panic(|| series.make(&piece, tools, &unwanted));
                 News::Made(piece, made)
             }
         });

@@ -69,7 +69,7 @@ fn a_campaign_replays_its_first_run() {
 fn a_panic_of_the_engine_is_raised_again_with_any_number_of_threads() {
     Fake::register("buggy").switches().panics = true;
     for jobs in [1, 2] {
-        let panic = sim_core::catch(|| sweep(&scenario("buggy", RESTART), 1..2, jobs)).unwrap_err();
+        let panic = sim_core::catch_panic(|| sweep(&scenario("buggy", RESTART), 1..2, jobs)).unwrap_err();
         assert!(panic.message.contains("in the run with seed 0x1: the engine has a bug"), "{panic:?}");
     }
 }

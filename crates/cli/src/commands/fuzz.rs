@@ -139,8 +139,9 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let saving = Saving { args: &args.report, replay: replay.clone() };
     let announcer = Announcer::new(progress.line(), Some(saving), output);
     let announce = &|failure: NewFailure<'_>| announcer.announce(failure);
-    let ended =
-        sim_core::catch(|| Ok(threaded.run(&mut results, file, stray, watch, &mut on_progress, announce)?));
+    let ended = sim_core::catch_panic(|| {
+        Ok(threaded.run(&mut results, file, stray, watch, &mut on_progress, announce)?)
+    });
     drop(progress);
     drop(searching);
     // No seed gives the runs that examine a failure.

@@ -12,7 +12,7 @@ const REPLAYS: usize = 8;
 pub(super) fn replayed(life: &Life, implementation: &Implementation) -> Vec<Exchange> {
     let transcript = Transcript::default();
     // The transcript shows a panic.
-    let _ = sim_core::catch(|| life.replay(&transcript.watch(implementation, life.node)));
+    let _ = sim_core::catch_panic(|| life.replay(&transcript.watch(implementation, life.node)));
     transcript.finish().into_iter().flat_map(|life| life.exchanges).collect()
 }
 

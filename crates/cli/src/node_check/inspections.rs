@@ -192,7 +192,9 @@ pub(super) fn term_can_be_set(evidence: &Evidence) -> Option<ObservedMistake> {
     })?;
 
     let mut changed = life.clone();
-    if let Err(panic) = sim_core::catch(|| changed.exchanges[at].set_term(term, &evidence.implementation)) {
+    if let Err(panic) =
+        sim_core::catch_panic(|| changed.exchanges[at].set_term(term, &evidence.implementation))
+    {
         return Some(Mistake::SetTerm.because(panic.message));
     }
 

@@ -252,7 +252,7 @@ mod tests {
     }
 
     fn make_calls(call: Call, count: u64) -> Result<(), PanicReport> {
-        sim_core::catch(|| {
+        sim_core::catch_panic(|| {
             let _inside = call.enter();
             (0..count).for_each(|_| count_host_call());
         })
@@ -263,7 +263,7 @@ mod tests {
         assert_eq!(make_calls(call(0), 99_999), Ok(()));
         assert_eq!(make_calls(call(0), 100_000).unwrap_err().kind, Some(DeathKind::Hang));
         assert_eq!(make_calls(call(10_000), 250_000), Ok(()));
-        assert_eq!(sim_core::catch(|| (0..200_000).for_each(|_| count_host_call())), Ok(()));
+        assert_eq!(sim_core::catch_panic(|| (0..200_000).for_each(|_| count_host_call())), Ok(()));
     }
 
     #[test]

@@ -104,7 +104,7 @@ fn patrol(site_of: fn(NonZeroU64) -> Site) -> ! {
         let Context { replay, seed, shrinking } = post.context().clone();
         let runaway = Runaway { node, event, kind, message, seed, shrinking, replay };
         // A bug in the report must not leave the process hanging.
-        probe::exit(sim_core::catch(|| runaway.report()).unwrap_or(1));
+        probe::exit(sim_core::catch_panic(|| runaway.report()).unwrap_or(1));
     }
 }
 

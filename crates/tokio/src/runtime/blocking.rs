@@ -67,7 +67,8 @@ impl BlockingTasks {
 
         let stopping = Arc::clone(&tasks);
         builder.on_thread_stop(move || {
-            let panic = sim_core::catch(watchdog::check_host_calls).err().or_else(sim_core::take_last_panic);
+            let panic =
+                sim_core::catch_panic(watchdog::check_host_calls).err().or_else(sim_core::take_last_panic);
             WATCH.take();
             stopping.enter(panic.map_or(Phase::NoThread, Phase::Panicked));
         });

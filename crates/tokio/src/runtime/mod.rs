@@ -145,12 +145,12 @@ impl Runtime {
         let Some(tokio) = self.tokio.take() else { return };
         self.blocking.close();
         self.random.during(|| {
-            let _ = sim_core::catch(|| {
+            let _ = sim_core::catch_panic(|| {
                 let _context = tokio.enter();
                 drop(owner);
             });
             // An ordinary drop would panic inside an async test.
-            let _ = sim_core::catch(|| tokio.shutdown_background());
+            let _ = sim_core::catch_panic(|| tokio.shutdown_background());
         });
     }
 }

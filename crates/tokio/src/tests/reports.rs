@@ -135,7 +135,7 @@ fn a_command_that_the_log_lacks_is_said_to_be_removed_or_never_written() {
             probe.server.replace_log(LogIndex(2), []).await;
             probe.server.apply_command(LogIndex(index), b"a");
         };
-        let report = sim_core::catch(|| drop(rig(applies))).unwrap_err();
+        let report = sim_core::catch_panic(|| drop(rig(applies))).unwrap_err();
         assert!(report.message.ends_with(why), "{report:?}");
     }
 }

@@ -3,7 +3,7 @@
 use super::{MS, Probe, Rig, append, millis, setup, start};
 use crate::{lock, random};
 use seaworthy_node::{Actions, Declaration, Event, Guest, GuestSettings, LocalTime, Node, NodeId, Timer};
-use sim_core::{DeathKind, catch};
+use sim_core::{DeathKind, catch_panic};
 use std::sync::Arc;
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{MissedTickBehavior, interval, sleep};
@@ -82,7 +82,7 @@ fn the_seed_decides_select_and_random_numbers() {
     assert_ne!(log(1)[..20], log(2)[..20]);
     assert_ne!(log(1)[20], log(2)[20]);
     assert_ne!(log(1)[20], log(1)[21]);
-    assert!(catch(random).unwrap_err().message.contains("only in the tasks of a node"));
+    assert!(catch_panic(random).unwrap_err().message.contains("only in the tasks of a node"));
 }
 
 #[tokio::test]
@@ -126,8 +126,9 @@ fn a_panic_that_no_task_awaits_fails_the_node_with_its_message_and_line() {
         sleep(millis(10)).await;
         panic!("in a task");
     });
-    let in_task = catch(|| rig.run_to(20 * MS)).unwrap_err();
-    let in_closure = catch(|| drop(Rig::new(|_| async { drop(spawn_blocking(|| panic!("in a closure"))) })));
+    let in_task = catch_panic(|| rig.run_to(20 * MS)).unwrap_err();
+    let in_closure =
+        catch_panic(|| drop(Rig::new(|_| async { drop(spawn_blocking(|| panic!("in a closure"))) })));
 
     for (report, message) in [(in_task, "in a task"), (in_closure.unwrap_err(), "in a closure")] {
         assert_eq!(report.message, message);
@@ -142,7 +143,7 @@ fn a_task_that_never_waits_is_a_hang() {
             yield_now().await;
         }
     };
-    assert_eq!(catch(|| drop(Rig::new(spin))).unwrap_err().kind, Some(DeathKind::Hang));
+    assert_eq!(catch_panic(|| drop(Rig::new(spin))).unwrap_err().kind, Some(DeathKind::Hang));
 }
 
 /// Starts a node as the simulator does, with the watchdog.
@@ -168,9 +169,10 @@ fn call_without_end(probe: &Probe) {
 #[test]
 #[ignore = "slow"]
 fn a_task_or_a_closure_that_keeps_calling_its_server_is_a_hang() {
-    let in_task = catch(|| start_as_guest(|probe| async move { call_without_end(&probe) }));
-    let in_closure =
-        catch(|| start_as_guest(|probe| async { drop(spawn_blocking(move || call_without_end(&probe))) }));
+    let in_task = catch_panic(|| start_as_guest(|probe| async move { call_without_end(&probe) }));
+    let in_closure = catch_panic(|| {
+        start_as_guest(|probe| async { drop(spawn_blocking(move || call_without_end(&probe))) })
+    });
     for report in [in_task.unwrap_err(), in_closure.unwrap_err()] {
         assert_eq!(
             (report.kind, report.place.as_str()),
