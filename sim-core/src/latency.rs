@@ -165,17 +165,6 @@ impl Latency {
             Self::Bimodal { fast, slow, .. } => fast.1.max(slow.1),
         }
     }
-
-    /// Returns whether the spans of each range are in ascending order.
-    #[must_use]
-    pub fn is_ordered(&self) -> bool {
-        match *self {
-            Self::Constant(_) => true,
-            Self::Uniform(min, max) => min <= max,
-            Self::HeavyTail { min, typical, max } => min <= typical && typical <= max,
-            Self::Bimodal { fast, slow, .. } => fast.0 <= fast.1 && slow.0 <= slow.1,
-        }
-    }
 }
 
 impl Encode for Latency {

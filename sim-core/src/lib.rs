@@ -86,9 +86,7 @@ pub use time::{Span, VirtualTime};
 pub use {
     clock::{ClockChange, LocalTime},
     disk::{CrashKeeps, CrashMode, CrashPoint, DiskError, FsyncMode, Unsynced},
-    inspect::{
-        DiskStatus, Due, EventKind, LinkStatus, PendingEvent, ProcessStatus, Stats, TimerControl, Traffic,
-    },
+    inspect::{DiskStatus, Due, EventKind, LinkStatus, PendingEvent, Stats, TimerControl, Traffic},
     network::{Fate, MessagePin},
     record::{DeathKind, DropReason, Interest, PanicReport, RecordKind},
 };

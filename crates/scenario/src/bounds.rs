@@ -53,12 +53,6 @@ impl Count {
         Self { at_least: Some(count), at_most: None, equals: None }
     }
 
-    /// Returns the bound `count or fewer`.
-    #[must_use]
-    pub const fn at_most(count: u64) -> Self {
-        Self { at_least: None, at_most: Some(count), equals: None }
-    }
-
     /// Returns whether `value` is within every bound.
     #[must_use]
     pub fn holds(&self, value: u64) -> bool {
@@ -153,7 +147,7 @@ mod tests {
         assert_eq!(held(both), [2, 3, 4]);
         assert_eq!(held(Count::exactly(3)), [3]);
         assert_eq!(held(Count::at_least(4)), [4, 5]);
-        assert_eq!(held(Count::at_most(1)), [0, 1]);
+        assert_eq!(held(Count { at_least: None, at_most: Some(1), equals: None }), [0, 1]);
         assert_eq!(held(Count::default()), [0, 1, 2, 3, 4, 5]);
         assert_eq!(both.to_string(), "at least 2 and at most 4");
         assert_eq!(Count::default().to_string(), "any number");

@@ -118,7 +118,7 @@ pub enum Fate {
 }
 
 /// Fixes what happens to certain messages, instead of leaving it to randomness
-/// ([`Simulation::pin_message`](crate::Simulation::pin_message)).
+/// ([`Simulation::pin_messages`](crate::Simulation::pin_messages)).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MessagePin {
     /// The sender of the messages.

@@ -16,22 +16,6 @@ use crate::{
     ProcessId, TimerId, VirtualTime,
 };
 
-/// The current state of a process ([`Simulation::process_status`]).
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct ProcessStatus {
-    /// Whether it is up. A paused process is up.
-    pub is_up: bool,
-    /// Whether it is paused ([`Fault::Pause`](crate::Fault::Pause)).
-    pub is_paused: bool,
-    /// Whether it is isolated ([`Fault::Isolate`](crate::Fault::Isolate)).
-    pub is_isolated: bool,
-    /// How many times it has booted.
-    pub life: u32,
-    /// The time that its own clock shows.
-    pub clock: LocalTime,
-}
-
 /// The current state of the link from one process to another ([`Simulation::link_status`]).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -83,17 +67,17 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.queue.peek().map(Key::due)
     }
 
-    /// See [`ProcessStatus::is_paused`].
+    /// Returns whether a process is paused ([`Fault::Pause`](crate::Fault::Pause)).
     pub fn is_paused(&self, process: ProcessId) -> bool {
         self.world.status.get(process.index()).is_some_and(|status| status.paused)
     }
 
-    /// See [`ProcessStatus::is_isolated`].
+    /// Returns whether a process is isolated ([`Fault::Isolate`](crate::Fault::Isolate)).
     pub fn is_isolated(&self, process: ProcessId) -> bool {
         process.0 < self.world.count && self.world.network.is_isolated(process)
     }
 
-    /// See [`ProcessStatus::clock`].
+    /// Returns the time that the clock of a process shows.
     pub fn clock(&self, process: ProcessId) -> LocalTime {
         assert!(process.0 < self.world.count, "there is no process {process}");
         self.world.clocks.reading(process, self.world.now)
@@ -165,17 +149,6 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             }
         }
         newest.map(|(_, id)| id)
-    }
-
-    /// Returns the number of messages in flight that match; `None` matches all. Messages that wait for a
-    /// paused receiver have arrived, so they do not count.
-    pub fn messages_in_flight(
-        &self,
-        from: Option<ProcessId>,
-        to: Option<ProcessId>,
-        kind: Option<u8>,
-    ) -> usize {
-        self.find_messages(&[Stage::InFlight], matching(from, to, kind)).len()
     }
 
     /// Returns how many more messages a process can send before [`Fault::DropAfter`](crate::Fault::DropAfter)

@@ -26,7 +26,7 @@ pub use inject::FaultError;
 pub use world::{Effects, Label, Process};
 
 use crate::chance::Chance;
-use crate::inspect::{DiskStatus, LinkStatus, PendingEvent, ProcessStatus, Stats, TimerControl};
+use crate::inspect::{DiskStatus, LinkStatus, PendingEvent, Stats, TimerControl};
 use crate::panics::catch_panic;
 use crate::queue::Key;
 use crate::record::MarkKind;
@@ -346,22 +346,6 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.pending_events()
     }
 
-    /// Returns the state of a process.
-    ///
-    /// # Panics
-    ///
-    /// If there is no such process.
-    #[must_use]
-    pub fn process_status(&self, process: ProcessId) -> ProcessStatus {
-        ProcessStatus {
-            is_up: self.is_up(process),
-            is_paused: self.is_paused(process),
-            is_isolated: self.is_isolated(process),
-            life: self.world.status[process.index()].life,
-            clock: self.clock(process),
-        }
-    }
-
     /// Returns the state of the link from one process to another.
     ///
     /// # Panics
@@ -440,17 +424,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     }
 
     /// Fixes the latency of certain messages sent from now on, or drops them. If several pins match a
-    /// message, the newest applies.
-    pub fn pin_message(&mut self, pin: MessagePin) {
-        self.pin_messages(vec![pin], None);
-    }
-
-    /// Sets several pins. With a `count`, they apply to only that many messages in all.
+    /// message, the newest applies. With a `count`, these pins apply to only that many messages in all.
     pub fn pin_messages(&mut self, pins: Vec<MessagePin>, count: Option<u32>) {
         self.world.network.pins.add(pins, count);
     }
 
-    /// Removes every pin of messages ([`Self::pin_message`]) and timers ([`TimerControl::pin`]).
+    /// Removes every pin of messages ([`Self::pin_messages`]) and timers ([`TimerControl::pin`]).
     pub fn unpin_all(&mut self) {
         self.world.network.pins.clear();
         for timer in &mut self.world.timers {

@@ -94,15 +94,10 @@ fn pinned_and_manually_delivered_messages_are_never_corrupted() {
         LinkQuality { latency: Latency::Constant(ms(5)), corrupt: Ratio::ONE, ..LinkQuality::default() };
     let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 1);
     let fate = Fate::Latency(ms(2));
-    sim.pin_message(MessagePin {
-        from,
-        to,
-        kind: BEAT_KIND,
-        epoch: None,
-        ordinal: Some(0),
-        fate,
-        only_data: false,
-    });
+    sim.pin_messages(
+        vec![MessagePin { from, to, kind: BEAT_KIND, epoch: None, ordinal: Some(0), fate, only_data: false }],
+        None,
+    );
     sim.run_until(at(22));
     assert_eq!(received(&sim, 1), [(12, 1)], "the pin applies");
 

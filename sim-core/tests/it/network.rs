@@ -268,8 +268,8 @@ fn pins_override_randomness() {
         fate,
         only_data: false,
     };
-    sim.pin_message(pin(Some(0), Fate::Latency(ms(17))));
-    sim.pin_message(pin(Some(1), Fate::Drop));
+    sim.pin_messages(vec![pin(Some(0), Fate::Latency(ms(17)))], None);
+    sim.pin_messages(vec![pin(Some(1), Fate::Drop)], None);
     sim.run_until(at(36));
     assert_eq!(received(&sim, 1), [(27, 1), (35, 3)]);
 }
@@ -385,7 +385,7 @@ fn a_fifo_link_does_not_wait_for_removed_messages() {
 
     for way in ways {
         let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 1);
-        sim.pin_message(slow(0, 500));
+        sim.pin_messages(vec![slow(0, 500)], None);
         sim.run_until(at(12));
         for fault in way {
             sim.inject(fault).unwrap();
@@ -397,10 +397,10 @@ fn a_fifo_link_does_not_wait_for_removed_messages() {
 
     // It waits for the remaining messages, but not for those of an earlier stream.
     let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 2, 1);
-    sim.pin_message(slow(0, 100));
+    sim.pin_messages(vec![slow(0, 100)], None);
     sim.run_until(at(12));
     sim.inject(&Fault::SetQuality { from, to, quality: link }).unwrap();
-    sim.pin_message(slow(1, 15));
+    sim.pin_messages(vec![slow(1, 15)], None);
     sim.run_until(at(22));
     sim.inject(&Fault::Cut { from, to: P(2), in_flight: InFlight::Drop }).unwrap();
     sim.run_until(at(42));

@@ -1,6 +1,7 @@
 //! Faults of pending messages: duplicating, shuffling and delivering them, and silencing their sender.
 
 use crate::common::{BEAT_KIND, Note, P, Sim, at, broadcaster, dropped, inject, ms, received, steady};
+use sim_core::inspect::{Due, EventKind};
 use sim_core::{
     DropReason, Fault, FaultError, InFlight, Latency, LinkQuality, MessageId, ProcessId, Ratio, Record,
     Settings,
@@ -18,6 +19,15 @@ fn deliver_all(to: Option<ProcessId>) -> Fault {
 
 fn drop_after(count: u32) -> Fault {
     Fault::DropAfter { process: P(0), count }
+}
+
+/// Returns the number of messages in flight to one process, or to all.
+fn in_flight(sim: &Sim, to: Option<ProcessId>) -> usize {
+    let scheduled = sim.pending_events().into_iter().filter(|event| matches!(event.when, Due::At(_)));
+    let is_receiver = |process| to.is_none_or(|to| to == process);
+    scheduled
+        .filter(|event| matches!(event.what, EventKind::Message { id, .. } if is_receiver(id.to)))
+        .count()
 }
 
 /// Returns the IDs of the delivered messages.
@@ -49,17 +59,13 @@ fn copies_made_by_a_fault_have_their_own_ids_and_latencies() {
     };
     let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 2, 1);
     sim.run_until(at(12));
-    assert_eq!(
-        sim.messages_in_flight(None, Some(P(1)), None),
-        2,
-        "the message and its duplicate from the link"
-    );
+    assert_eq!(in_flight(&sim, Some(P(1))), 2, "the message and its duplicate from the link");
 
     inject(&mut sim, Fault::DuplicatePending { from: Some(P(0)), to: Some(P(1)), kind: Some(BEAT_KIND) });
     inject(&mut sim, Fault::DuplicatePending { from: None, to: Some(P(1)), kind: None });
-    assert_eq!(sim.messages_in_flight(None, Some(P(1)), None), 8);
+    assert_eq!(in_flight(&sim, Some(P(1))), 8);
     inject(&mut sim, Fault::DuplicatePending { from: Some(P(1)), to: None, kind: None });
-    assert_eq!(sim.messages_in_flight(None, Some(P(2)), None), 2, "these were not selected");
+    assert_eq!(in_flight(&sim, Some(P(2))), 2, "these were not selected");
 
     inject(&mut sim, Fault::Cut { from: P(0), to: P(1), in_flight: InFlight::Keep });
     inject(&mut sim, Fault::DuplicatePending { from: None, to: Some(P(1)), kind: None });
@@ -104,7 +110,7 @@ fn copies_are_numbered_even_if_the_original_is_gone() {
     sim.run_until(at(12));
     inject(&mut sim, ALL);
     inject(&mut sim, Fault::Release { from, to });
-    assert_eq!(sim.messages_in_flight(None, None, None), 3, "the link has duplicated the original");
+    assert_eq!(in_flight(&sim, None), 3, "the link has duplicated the original");
     inject(&mut sim, Fault::Hold { from, to, capture: true });
     inject(&mut sim, ALL);
     inject(&mut sim, Fault::DropPending { from: None, to: None, kind: None });
@@ -130,9 +136,9 @@ fn a_message_in_flight_has_at_most_as_many_copies_as_there_are_ids() {
     for _ in 0..12 {
         inject(&mut sim, ALL);
     }
-    assert_eq!(sim.messages_in_flight(None, None, None), 255, "copy 1 is reserved for the link");
+    assert_eq!(in_flight(&sim, None), 255, "copy 1 is reserved for the link");
     sim.run_until(at(19));
-    assert_eq!(sim.messages_in_flight(None, None, None), 0);
+    assert_eq!(in_flight(&sim, None), 0);
 }
 
 #[test]
@@ -176,7 +182,7 @@ fn the_pins_of_one_process_can_be_removed() {
             only_data: false,
         }
     };
-    sim.pin_message(pin(0, 1));
+    sim.pin_messages(vec![pin(0, 1)], None);
     sim.unpin(P(1));
     sim.run_until(at(25));
     assert_eq!(beats(&sim), [0; 0], "messages of other processes stay pinned");
@@ -196,15 +202,18 @@ fn shuffled_messages_in_flight_exchange_their_times_of_arrival() {
             let from = P(0);
             let to = P(1);
             let kind = BEAT_KIND;
-            sim.pin_message(sim_core::MessagePin {
-                from,
-                to,
-                kind,
-                epoch: None,
-                ordinal: Some(ordinal),
-                fate,
-                only_data: false,
-            });
+            sim.pin_messages(
+                vec![sim_core::MessagePin {
+                    from,
+                    to,
+                    kind,
+                    epoch: None,
+                    ordinal: Some(ordinal),
+                    fate,
+                    only_data: false,
+                }],
+                None,
+            );
         }
 
         for time in shuffles {

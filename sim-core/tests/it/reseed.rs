@@ -93,7 +93,7 @@ fn pinned_messages_and_duplicates_keep_their_places_on_a_fifo_link() {
         let link = LinkQuality { latency, duplicate, fifo: true, ..LinkQuality::default() };
         let mut sim = broadcaster(&Settings { link, ..Settings::default() }, 1, 4);
         if let Some(pin) = pin {
-            sim.pin_message(pin);
+            sim.pin_messages(vec![pin], None);
         }
         sim.run_until(at(85));
         let mut branch = sim.clone();
@@ -241,7 +241,7 @@ fn a_pinned_latency_survives_a_reseed() {
     };
     for next in 0..9 {
         let mut sim = broadcaster(&uneven(), 1, 3);
-        sim.pin_message(pin);
+        sim.pin_messages(vec![pin], None);
         sim.run_until(at(41));
         sim.reseed(next);
         sim.run_until(at(90));

@@ -34,7 +34,7 @@ fn a_failure_that_does_not_repeat_has_no_verdict() {
     assert_names_the_call(&sweep(&scenario, 1..2, 1).unwrap()[0].violations[0]);
     assert_names_the_call(&shrink(&scenario, 1, limits).unwrap_err());
     assert_names_the_call(&capsule.replay().unwrap_err());
-    assert_names_the_call(&capsule.run_nearby(2).unwrap_err());
+    assert_names_the_call(&capsule.try_nearby(2).map(drop).unwrap_err());
 }
 
 #[test]

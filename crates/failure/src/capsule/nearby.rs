@@ -151,17 +151,12 @@ impl Capsule {
         Ok(search)
     }
 
-    /// Makes the run with this number near the capsule. The result depends only on the capsule, the program
-    /// and the number.
+    /// Makes the run with this number near the capsule, and also returns it if it has another failure that
+    /// counts. The result depends only on the capsule, the program and the number.
     ///
     /// # Errors
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
-    pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
-        self.try_nearby(number).map(|(run, _)| run)
-    }
-
-    /// Does the same, and also returns the run if it has another failure that counts.
     pub fn try_nearby(&self, number: u64) -> Result<(Nearby, Option<OtherFailure>), Unavailable> {
         let scenario = self.nearby(number).derived();
         let outcome = if self.lacks_verdict() {

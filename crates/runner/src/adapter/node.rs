@@ -86,12 +86,6 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
         self.server.service.behind()
     }
 
-    /// Whether a joint configuration is in force that the leader leaves by itself.
-    #[must_use]
-    pub fn leaves_joint(&self) -> bool {
-        self.server.leaves_joint
-    }
-
     /// Whether the node is the leader.
     #[must_use]
     pub fn leads(&self) -> bool {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 /// The most nodes a cluster may have.
 pub const NODES_MAX: u16 = 255;
 
-/// A set of nodes or clients, resolved each time it is used. See [`Target::GRAMMAR`] for its forms.
+/// A set of nodes or clients, resolved each time it is used.
 #[derive(Clone, Debug, PartialEq, Eq, schemars::JsonSchema)]
 #[schemars(
     transform = forms,
@@ -107,11 +107,6 @@ impl fmt::Display for Client {
 }
 
 impl Target {
-    /// The forms of a target.
-    pub const GRAMMAR: &str = "a node number, a list of targets, or one of: leader, leader of term 2, \
-        follower 0, followers, candidates, all, up, crashed, connected, isolated, voters, learners, members, \
-        halted, minority [with leader], majority [with leader], all but …, random, role proxy [0], a bound \
-        name; where links are meant also clients, client 0, client alice";
     /// What an error names instead of all forms.
     const USUAL: &str = "a target, such as 0, [0, 1], \"leader\" or \"all but leader\"";
     /// How deep targets may be nested in one text.

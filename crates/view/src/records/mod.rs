@@ -1,7 +1,6 @@
 //! The records that a view shows, and the state before them.
 
 pub(crate) mod goroutines;
-mod length;
 mod misfit;
 pub(crate) mod origins;
 pub(crate) mod output;

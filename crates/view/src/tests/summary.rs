@@ -57,10 +57,8 @@ fn a_leader_loses_its_quorum_when_its_followers_are_cut_off_or_down() {
 #[test]
 fn a_run_of_any_length_has_a_short_summary() {
     let mut trace = Trace::elected();
-    assert!(!Records::whole(3, &trace.lines).is_long());
     for term in 2..=1_000 {
         elect(trace.fired(1, true), term * 100, 1, term);
     }
-    assert!(Records::whole(3, &trace.lines).is_long());
     assert!(leaders(&trace).contains("; 997 more elections were won; "), "{}", leaders(&trace));
 }
