@@ -58,8 +58,14 @@ pub fn derived<'de, T: Deserialize<'de>, A: MapAccess<'de>>(table: A) -> Result<
 /// Passes a value to the method of its form. The errors of a visitor get the position of that value.
 struct FormVisitor<T>(PhantomData<T>);
 
-fn out_of_range<E: Error>(expected: &str) -> E {
-    E::custom(format!("this number is out of range: expected {expected}"))
+/// Returns the error for a number that no [`Number`] can hold. `found` is its TOML type.
+fn unusable_number<T: Form, E: Error>(found: &str) -> E {
+    let takes_numbers = T::of_number(1.into()).is_ok();
+    if takes_numbers {
+        E::custom(format!("this number is out of range: expected {}", T::EXPECTED))
+    } else {
+        E::custom(mismatch(T::EXPECTED, found))
+    }
 }
 
 impl<'de, T: Form> Visitor<'de> for FormVisitor<T> {
@@ -86,16 +92,16 @@ impl<'de, T: Form> Visitor<'de> for FormVisitor<T> {
     }
 
     fn visit_i128<E: Error>(self, _: i128) -> Result<T, E> {
-        Err(out_of_range(T::EXPECTED))
+        Err(unusable_number::<T, E>("integer"))
     }
 
     fn visit_u128<E: Error>(self, _: u128) -> Result<T, E> {
-        Err(out_of_range(T::EXPECTED))
+        Err(unusable_number::<T, E>("integer"))
     }
 
     #[expect(clippy::disallowed_types, reason = "a setting may be a float, which is only printed")]
     fn visit_f64<E: Error>(self, number: f64) -> Result<T, E> {
-        let Some(number) = Number::from_f64(number) else { return Err(out_of_range(T::EXPECTED)) };
+        let Some(number) = Number::from_f64(number) else { return Err(unusable_number::<T, E>("float")) };
         T::of_number(number).map_err(E::custom)
     }
 

@@ -301,6 +301,10 @@ fn an_error_says_what_was_found_and_what_was_expected() {
     for (keys, message) in [
         ("sizes = 3", "expected a list, with the default first; this is a TOML integer"),
         ("arguments = [true]", "expected a string; this is a TOML boolean"),
+        ("arguments = [inf]", "expected a string; this is a TOML float"),
+        ("arguments = [nan]", "expected a string; this is a TOML float"),
+        ("arguments = [99999999999999999999]", "expected a string; this is a TOML integer"),
+        ("sizes = [inf]", "this number is out of range: expected a number of nodes"),
         ("version = 2024-01-01", "expected a string in quotes; this is a TOML datetime"),
         ("argument = []", "`roles`\ndid you mean `arguments`?"),
         ("files.a.conf = ''", "`writable`\nput quotes around a path with a dot"),
