@@ -150,6 +150,7 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
         "{page}"
     );
     assert!(printed(&empty, "manual cheks", 2).contains("checks"));
+    assert!(printed(&empty, "manual server-tests", 2).contains(" manual` lists the pages"));
 
     let index = printed(&empty, "manual", 0);
     let is_product = |path: &str| {

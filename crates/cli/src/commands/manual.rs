@@ -4,7 +4,7 @@ use crate::bundle::{Bundle, Page};
 use crate::edition::quoted_program;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::diagnostics::{did_you_mean, is_within_one_typo};
 use seaworthy_record::text::escaped;
 
 /// Returns the name of the page that a name or a link, such as `docs/servers.md#the-client`, leads to.
@@ -15,6 +15,13 @@ fn page_name(link: &str) -> &str {
 
 fn text_of<'a>(pages: &'a [Page], page: &str) -> Option<&'a str> {
     pages.iter().find(|(name, _)| name == page).map(|(_, text)| text.as_ref())
+}
+
+/// Returns a help line if `wanted` is a mistyped name. Pages on different topics have similar names, so only
+/// one typing error counts.
+fn suggestion<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> String {
+    let wanted = wanted.to_lowercase();
+    did_you_mean(&wanted, names.filter(|name| is_within_one_typo(&wanted, &name.to_lowercase())))
 }
 
 /// Lists the pages in the order and the groups of the book.
@@ -40,11 +47,10 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
 
     let wanted = page_name(page);
     let Some(text) = text_of(&pages, wanted) else {
-        let similar = did_you_mean(wanted, pages.iter().map(|(name, _)| name.as_str()));
-        return Err(Failure::new(
-            Exit::Usage,
-            format!("the manual has no page `{}`{similar}", escaped(page)),
-        ));
+        let similar = suggestion(wanted, pages.iter().map(|(name, _)| name.as_str()));
+        let index = format!("`{} manual` lists the pages", quoted_program());
+        let message = format!("the manual has no page `{}`{similar}\n{index}", escaped(page));
+        return Err(Failure::new(Exit::Usage, message));
     };
 
     let parent = "../".repeat(wanted.matches('/').count());
@@ -65,5 +71,14 @@ mod tests {
         for link in ["page", "page#section", "../page.md#section", "docs/page.md"] {
             assert_eq!(page_name(link), "page", "{link}");
         }
+    }
+
+    #[test]
+    fn only_a_mistyped_name_gets_a_suggestion() {
+        let suggested = |wanted: &str| suggestion(wanted, ["README", "server-checks"].into_iter());
+        assert_eq!(suggested("server-check"), "\ndid you mean `server-checks`?");
+        assert_eq!(suggested("readme"), "\ndid you mean `README`?");
+        assert_eq!(suggested("server-tests"), "");
+        assert_eq!(suggested("server-events"), "");
     }
 }
