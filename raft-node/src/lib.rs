@@ -119,6 +119,9 @@
 //! | path in `src/` | contents |
 //! |---|---|
 //! | `node/` | the rules, one file for each topic |
+//! | `step.rs`, `message/` | the inputs and outputs of a step; the messages between nodes |
+//! | `role.rs`, `progress.rs` | the state of each role; what a leader knows about another member's log |
+//! | `log.rs`, `entry.rs`, `payload.rs`, `types.rs` | the log in memory, its entries and commands; Raft's numbers |
 //! | `durability.rs`, `storage.rs`, `wal/` | messages that wait for writes; the durable state; its bytes on a disk |
 //! | `membership/` | configurations and their quorums |
 //! | `catalogue/`, `mutations/` | the names of the injected bugs; their wrong rules |

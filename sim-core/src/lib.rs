@@ -24,11 +24,16 @@
 //! |---|---|
 //! | `simulation/`, `queue.rs` | the event loop, the world that it changes, and the injection of faults |
 //! | `network/`, `tcp.rs`, `clock.rs` | the models of links, connections and clocks |
+//! | `latency.rs`, `bandwidth.rs` | the speed of links and disks |
 //! | `disk/` | the model of a disk; its `tree/` has files and directories |
 //! | `fault/`, `plan/` | faults as data, with the steps to add one; random plans of them |
 //! | `chance.rs`, `stream.rs` | random draws by key, and in sequence |
+//! | `bits.rs`, `ratio.rs`, `ordinals.rs` | numbers from random bits; probabilities; the numbers in the keys of draws |
 //! | `record/`, `digest.rs`, `trace/` | what happened, its hash, and its file; a new kind of record starts in `record/` |
 //! | `panics/` | how a process dies |
+//! | `program/`, `run_state.rs` | the interface to whole programs; a value that all processes of a run share |
+//! | `id.rs`, `time.rs`, `stats.rs` | IDs, virtual time, and the counters of a run |
+//! | `text.rs`, `order.rs`, `small_map.rs` | values as text; sorting; small maps and sets |
 
 mod bandwidth;
 mod bits;

@@ -65,8 +65,10 @@
 //! |---|---|
 //! | `node.rs`, `event.rs`, `host/` | the trait, what goes into a node, and what it can do |
 //! | `declaration/`, `abilities.rs` | what a node offers, and how it is run |
+//! | `implementation/`, `registry.rs` | a node with its types hidden; the nodes of this program, by name |
 //! | `postconditions.rs` | what an adapter demands of its library |
 //! | `server.rs`, `operations/` | what a server offers; the table of its client's operations |
+//! | `roles.rs` | the roles of a server's nodes |
 //! | `builtin/` | our own node behind the trait |
 //! | `guest/` | validates and completes the actions of other nodes, and adapts to their `conventions/` |
 //! | `watchdog/` | ends a node that does not return from an event |

@@ -17,6 +17,7 @@
 //! | [`json`] | the fields of one event of a history or an event file, with their positions |
 //! | `readers` | the files of other systems: histories, events and logs |
 //! | [`text`] | text for terminals, text files, and errors with line and column |
+//! | `named_enum` | the macro behind the tables of differences, features and conventions |
 
 pub mod events;
 pub mod history;

@@ -48,6 +48,8 @@
 //! | `observers/` | reads the records: the oracles, requests, statistics and idle steps |
 //! | `adapter/` | the simulated processes: our server around a node, and the clients |
 //! | `watcher.rs` | shows the progress of a slow run to its caller, which may abandon it |
+//! | `limits.rs`, `unavailable.rs` | the limits of a run; the error of a scenario that cannot run |
+//! | `internals.rs` | exports the parts on which our other crates build |
 //!
 //! Every build optimises this crate, so it holds only what a run needs while it runs. Data and sentences
 //! belong in `seaworthy-outcome` or `seaworthy-scenario`, and code that chooses steps in `fuzz::stepwise`.

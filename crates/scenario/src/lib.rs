@@ -30,9 +30,16 @@
 //! | path in `src/` | contents |
 //! |---|---|
 //! | `document/` | the scenario as a whole, and the checks of its fields |
+//! | `raft/`, `network.rs`, `storage.rs`, `clocks.rs`, `program.rs` | the options |
+//! | `initial.rs`, `end.rs`, `drill.rs` | how a run begins and ends |
+//! | `seed.rs`, `test_code.rs`, `resolved.rs` | its seed, the Rust code that it needs, and its effective options |
 //! | `steps/`, `target/` | the language: steps with their checks, `predicate/`, and the ways to name nodes |
+//! | `answer.rs`, `bounds.rs`, `message_kind.rs`, `name.rs` | the values in steps and predicates |
+//! | `node_key.rs`, `signed.rs`, `texts.rs`, `wildcard.rs` | node numbers as keys, drifts, sets of texts, patterns |
+//! | `form.rs`, `defaults.rs`, `schema.rs`, `write.rs` | JSON forms, defaults, the schema, and the writing of a file |
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
 //! | `read/` | reads a file, and reports errors with positions and advice |
+//! | `path.rs`, `words.rs` | the position of a value, and the words in errors |
 //! | `adapt/` | adapts a scenario to what an implementation can do |
 //! | `migrate.rs` | the old spellings of stored files |
 //! | `unused/` | finds the keys that have no effect |

@@ -23,14 +23,20 @@
 //! | path in `src/` | contents |
 //! |---|---|
 //! | `records/`, `past.rs`, `cluster.rs` | the records that a view shows, and the state before and among them |
+//! | `keeper.rs` | keeps the records of a run, or the last ones of a long run |
+//! | `commands.rs`, `cuts.rs`, `kills.rs`, `marks.rs` | recognize commands, network faults, kills and steps in records |
+//! | `node_roles.rs` | the roles that a scenario gives to a server's nodes |
 //! | `payloads.rs`, `message_texts.rs` | the bytes or the `Debug` text of messages; bytes as lines of text |
 //! | `reader/` | how views read each of the two kinds of cluster |
 //! | `selection/` | what each record is, and how much of it each view shows |
 //! | `words/`, `program/` | records in words; the stalls, stacks and files of whole programs |
 //! | `overview/`, `rows.rs`, `table_writer.rs` | the default view of a run; the table |
+//! | `layout.rs`, `summary.rs`, `timeline.rs` | the columns of the table; a run in two lines; client calls in time |
 //! | `narration/` | the explanation, for `explain` and the report |
 //! | `page/`, `document.rs` | the HTML report, prepared in Rust and drawn by a script; pages without a script |
 //! | `svg/`, `logs/`, `history/`, `diff/` | pictures of events, logs and client calls; the comparison of two runs |
+//! | `chrome/`, `mermaid.rs`, `shiviz.rs` | the formats of other viewers |
+//! | `text.rs`, `json.rs` | counts and times as text; JSON that is safe to print |
 //!
 //! A new kind of record needs its class and levels in `selection/`, and its text in `words/`.
 

@@ -23,6 +23,7 @@
 //! |---|---|
 //! | `scheduler` | which thread runs, how time passes, and what ends a loop without calls |
 //! | `busy_waits` | what a run has learnt about such loops |
+//! | `setup`, `world` | what a machine starts with; what it needs from the simulation |
 //! | `boot` | what survives a kill but not a power loss: process ids and the monotonic clock |
 //! | `calls` | the table of system calls, the types of their arguments, the dispatch and the log |
 //! | `call` | the result of a call, how it waits, and how it reads and writes memory |
@@ -30,6 +31,7 @@
 //! | `tasks` | threads, processes, `execve`, futexes, priorities and further commands |
 //! | `signals`, `time` | signals and their frames; clocks, sleeps and timers |
 //! | `memory` | address spaces, the loader, the vDSO, and the probes for coverage |
+//! | `image` | the files that programs map into their memory |
 //! | `descriptors` | the table of descriptors, pipes, polling and sockets |
 //! | `files` | paths: the simulated disk, real folders that are only read, `/proc` and `/dev` |
 //! | `library`, `inventory` | reads the real machine; stored files in its place |

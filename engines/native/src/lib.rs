@@ -20,6 +20,7 @@
 //! | `python/` | compiles the modules of a client in Python, once for all runs |
 //! | `audit.rs` | the calls and real files of a run, by which a replay is compared |
 //! | `assertions/` | the server's own assertions |
+//! | `dead_threads.rs` | the threads and tasks that an uncaught exception has ended |
 //! | `unsupported_calls.rs` | the unsupported system calls that a program has not worked around |
 //! | `trial.rs`, `printing.rs` | runs one program outside any run, also for `seaworthy exec`; its output |
 //! | `running.rs`, `world.rs`, `udp.rs` | a kernel in a process; its disk and its network |

@@ -31,6 +31,7 @@
 //! | `config/` | the server configuration ([`ResolvedConfig`]) and its templates |
 //! | `server.rs`, `description.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
 //! | `layout.rs` | the role and the host name of each node |
+//! | `unused.rs` | the keys of a scenario that have no effect on this server |
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
 //! | `state.rs`, `client_state.rs` | the phase of the cluster, and the state of its nodes and clients |

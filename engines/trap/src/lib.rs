@@ -41,6 +41,7 @@
 //! | `affinity`, `turns`, `cpuid` | make a turn cheap: one core, a yield, and equal traps on both sides |
 //! | `fatal` | holds a thread of Seaworthy itself that aborts, for the watchdog of Rust nodes |
 //! | `shortcuts`, `transfers` | avoid the signal of a frequent call, and the system calls for its arguments |
+//! | `error` | the errors of the real machine |
 
 #![cfg(target_os = "linux")]
 

@@ -6,7 +6,8 @@
 //! | `recorder/` | the code of a test | the outcome of the run |
 //!
 //! Both give their steps to the runner's executor and write them down, so what they find is an ordinary
-//! scenario that reproduces it. They must not change the simulation in any other way.
+//! scenario that reproduces it. They must not change the simulation in any other way. `never.rs` has a
+//! branch for such a scenario that never runs.
 //!
 //! This module is not optimised. What a search does for every event (copying, hashing and freeing a cluster)
 //! is in the runner, as [`BranchState`](seaworthy_runner::internals::BranchState).

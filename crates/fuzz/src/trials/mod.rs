@@ -15,6 +15,7 @@
 //! | `overlaps/` | the pieces of work, and the steps of an overlap |
 //! | `text.rs` | a trial as one word, for replay lines and results; and as a sentence |
 //! | `survey/` | finds the injection points in the records of a run |
+//! | `crashes.rs` | finds the file operation at which a node has crashed |
 //! | `templates.rs` | learns which words of log lines vary |
 //! | `points/` | what is known about each injection point, and about each piece of work |
 //! | `planner/` | chooses the next trials |

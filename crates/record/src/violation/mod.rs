@@ -21,13 +21,18 @@
 //! |---|---|---|
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
 //! | `conformance_rules.rs` | the same for the rules of a step | no: files store them |
+//! | `property.rs`, `no_verdict.rs` | the properties; the finding that a run has no verdict | no: files store them |
+//! | `table.rs`, `fields.rs`, `as_value.rs`, `rule_names.rs` | how facts become types and JSON | yes, if the JSON stays |
 //! | `conformance.rs` | the words for those | yes |
 //! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
+//! | `needs.rs` | what nodes must report for a property to be checked | yes |
 //! | `explanations.rs` | which facts a replay ignores | yes |
 //! | `kind.rs`, `anomaly.rs`, `quotes.rs`, `signature.rs` | which facts separate failures | no: files store signatures |
+//! | `file_names.rs`, `offsets.rs` | file names and code offsets in signatures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
 //! | `sentence.rs`, `cause.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `remarks.rs` | what the nodes add to that sentence | yes |
+//! | `death.rs`, `details.rs` | the words for a death; the sentence as reports show it | yes |
 //! | `migrate/` | what the violations and signatures of earlier versions mean | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.

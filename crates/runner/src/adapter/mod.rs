@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `node.rs`, `server.rs` | turn simulator events into events of a node, and its actions into effects |
 //! | `store.rs`, `recovered.rs` | the node's files, while it runs and while it is down |
+//! | `acknowledgements.rs` | what the peers of a node have acknowledged, for the choice of a successor |
 //! | `service.rs`, `model.rs`, `replicas.rs` | the state machine, its independent model, and that of a test |
 //! | `client.rs` | a client |
 //! | `request.rs`, `running.rs` | what the rest of the runner can tell a process, and ask a node |

@@ -19,6 +19,7 @@
 //! | `library/`, `packet.rs` | a library node, and the calls between such nodes |
 //! | `inference/` | the records of a library node, from what it is seen to do |
 //! | `server/` | a server and a client: Go as an engine of `seaworthy-server` |
+//! | `error.rs` | why a Go package cannot be a node |
 //!
 //! # To add
 //!
