@@ -60,11 +60,12 @@ pub mod client {
 /// Implement [`Node`](node::Node). `seaworthy init --adapter rust` writes an example.
 pub mod node {
     pub use seaworthy_node::{
-        Action, Actions, BUILTIN, BadChange, Change, ChangeRequest, Configuration, Convention, Deadlines,
-        Declaration, Difference, Durable, Entries, Entry, EntryKind, Event, FaultTolerance, Feature,
-        FileStore, HardState, Host, Implementation, LocalTime, LogIndex, LogWrite, MessageFacts, Node,
-        NodeId, Options, Payload, PersistId, ReadId, ReadMode, Refusal, Report, Role, Setting, Snapshot,
-        Start, Tampering, Term, Ticks, TimeoutRange, Timer, Transition, Write, ensure, find, register,
+        Action, Actions, BUILTIN, BadChange, BadConfiguration, Change, ChangeRequest, Configuration,
+        Convention, Deadlines, Declaration, Difference, Durable, Entries, Entry, EntryKind, Event,
+        FaultTolerance, Feature, FileStore, HardState, Host, Implementation, LocalTime, LogIndex, LogWrite,
+        MessageFacts, Node, NodeId, Options, Payload, PersistId, ReadId, ReadMode, Refusal, Report, Role,
+        Setting, Snapshot, SnapshotMeta, Start, Tampering, Term, Ticks, TimeoutRange, Timer, Transition,
+        Write, ensure, find, register,
     };
 }
 

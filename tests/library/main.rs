@@ -1,6 +1,7 @@
 //! Tests as users of the library write them, and tests of what they get when one fails.
 #![allow(clippy::unwrap_used, reason = "all of this is test code")]
 
+mod adapter_types;
 mod bank;
 mod calls;
 mod determinism;

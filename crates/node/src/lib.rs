@@ -109,9 +109,10 @@ pub use server::{IdleChoice, ServerOffer};
 pub use tampering::Tampering;
 
 pub use raft_node::{
-    BadChange, Change, ChangeRequest, Configuration, Durable, Entries, Entry, EntryKind, Event as Report,
-    HardState, LocalTime, LogIndex, LogWrite, NodeId, Options, Payload, PersistId, ReadId, ReadMode, Refusal,
-    RoleKind as Role, Snapshot, Term, TimeoutRange, Timer, Transition, Write,
+    BadChange, BadConfiguration, Change, ChangeRequest, Configuration, Durable, Entries, Entry, EntryKind,
+    Event as Report, HardState, LocalTime, LogIndex, LogWrite, NodeId, Options, Payload, PersistId, ReadId,
+    ReadMode, Refusal, RoleKind as Role, Snapshot, SnapshotMeta, Term, TimeoutRange, Timer, Transition,
+    Write,
 };
 pub use seaworthy_record::raft::Difference;
 pub use seaworthy_record::record::MessageFacts;
