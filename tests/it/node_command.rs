@@ -109,7 +109,7 @@ fn a_program_that_does_not_connect_gets_an_error_with_the_cause() {
         (&HELLO.replace("mock", "my raft"), "the name `my raft` is invalid"),
         (&HELLO.replace('}', r#","features":["prevote"]}"#), "there is no feature `prevote`"),
         (&HELLO.replace('}', r#","drills":["request"]}"#), "declares the drill `request`"),
-        (&format!("read a; read b; {HELLO}"), "flush standard output"),
+        (&format!("read a; read b; {HELLO}"), "raise --node-timeout; otherwise read one line at a time"),
         ("printf '{}'; read a; read b", "with a newline"),
         ("read a; read b", "did not answer `hello` within 1s"),
     ] {

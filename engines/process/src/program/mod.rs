@@ -281,15 +281,18 @@ fn greet(command: &str, directory: Option<&Path>, timeout: Duration) -> Result<(
         Fault::Hang => {
             // A program flushes its output when it ends.
             child.finish(GRACE);
+            let late = format!(
+                "the program did not answer `hello` within {limit:?}, which is {HELLO_FACTOR} times \
+                 --node-timeout"
+            );
             if child.unread().is_empty() {
-                format!(
-                    "the program did not answer `hello` within {limit:?}, which is {HELLO_FACTOR} times \
-                     --node-timeout"
-                )
+                late
             } else {
-                "the program answered `hello` only after its input was closed: read one line at a time, and \
-                 flush standard output after each answer"
-                    .into()
+                // A slow start looks the same as an answer that has waited for the end of the input.
+                format!(
+                    "{late}, but only later: if it starts slowly, raise --node-timeout; otherwise read one \
+                     line at a time, and flush standard output after each answer"
+                )
             }
         }
     };
