@@ -252,15 +252,9 @@ impl Capsule {
         recordings: &Recordings,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        let shrunk = shrink_within(
-            events,
-            Arc::new(stop),
-            &self.scenario,
-            self.seed.0,
-            self.limits(),
-            recordings,
-            observer,
-        )?;
+        let start = self.run_to_shrink(recordings)?;
+        let shrunk =
+            shrink_within(events, Arc::new(stop), &start, start.seed.0, self.limits(), recordings, observer)?;
         let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
         let found = reproduction.filter(|found| self.is_same_failure(&found.violation));

@@ -206,6 +206,24 @@ impl Capsule {
         Ok(None)
     }
 
+    /// Returns the scenario, with its seed, from which shrinking starts. That is the whole run, unless only
+    /// the minimal reproduction or the schedule of a shrunk capsule still has the failure.
+    pub(super) fn run_to_shrink(&self, recordings: &Recordings) -> Result<Scenario, Unavailable> {
+        let whole = Scenario { seed: self.seed, expect: Expect::Pass, ..self.scenario.clone() };
+        if self.reproduction.is_none() || self.breaks(&recordings.run(&whole, self.limits())?) {
+            return Ok(whole);
+        }
+
+        let replayed = self.replay_by_nearest_match(recordings)?;
+        if replayed.answer == Answer::StillFails
+            && let Some((scenario, _)) = self.failing_run(&replayed, None, recordings)?
+        {
+            // A minimal reproduction must have the label of its capsule.
+            return Ok(Scenario { implementation: whole.implementation, ..scenario });
+        }
+        Ok(whole)
+    }
+
     fn is_injected(&self) -> bool {
         self.scenario.mutation.is_some() && !self.lacks_verdict()
     }

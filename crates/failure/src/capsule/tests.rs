@@ -58,6 +58,22 @@ fn a_capsule_can_be_written_and_read() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn shrinking_starts_from_the_minimal_reproduction_if_the_whole_run_passes() {
+    let mut capsule = capsule();
+    assert_eq!(capsule.shrink(), Ok(true));
+    capsule.sim_version -= 1;
+    let stop = Scenario::parse("a test", r#"{ "name": "stop", "nodes": 3, "steps": ["stop"] }"#);
+    capsule.scenario.steps = stop.expect("it can be read").steps;
+    let whole = Run::new(&capsule.scenario).run().expect("the build has the bug");
+    assert_eq!(whole.violation(), None);
+
+    assert_eq!(capsule.shrink(), Ok(true));
+    let stored = Capsule::parse(&capsule.to_json()).expect("the capsule is consistent");
+    assert_eq!(stored.reproduction.map(|found| found.violation.property), Some(Property::DurableVote));
+}
+
+#[test]
 fn a_capsule_contains_the_events_and_the_violation() {
     let capsule = capsule();
     assert_eq!(capsule.violation.property, Property::DurableVote);
