@@ -16,12 +16,14 @@ use crate::WarningKind;
 use core::cmp::Ordering;
 use seaworthy_native::load_stored;
 use seaworthy_node::{ClientOperation, Difference, FaultTolerance, Implementation};
+use seaworthy_project::SettingValue;
+use seaworthy_project::forms::Entries;
+use seaworthy_project::keys::{Events, ServerConfig};
+use seaworthy_project::place::{Place, Text};
+use seaworthy_project::scalars::{Mebibytes, Tolerance};
 use seaworthy_record::text::escaped;
-use seaworthy_server::config::forms::Entries;
-use seaworthy_server::config::keys::{Events, ServerConfig};
-use seaworthy_server::config::place::{Place, Text};
-use seaworthy_server::config::scalars::{Mebibytes, Tolerance};
-use seaworthy_server::{BuiltClient, SettingValue};
+use seaworthy_server::BuiltClient;
+use seaworthy_server::config::keys_to_toml;
 use serde_json::Value;
 use sim_core::Span;
 use std::collections::BTreeMap;
@@ -350,7 +352,12 @@ impl Server {
 
     /// Returns what tells two servers apart. The places of their keys do not.
     fn identity(&self) -> (&str, Option<&Path>, Option<&str>, String) {
-        (self.name.value.as_str(), self.project.as_deref(), self.client.as_deref(), self.config.to_toml())
+        (
+            self.name.value.as_str(),
+            self.project.as_deref(),
+            self.client.as_deref(),
+            keys_to_toml(&self.config),
+        )
     }
 
     /// Returns its node.

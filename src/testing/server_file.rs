@@ -1,10 +1,10 @@
 //! Describes a configuration file of a server for a test.
 
 use super::server_values::{add_entry, set};
-use seaworthy_server::config::forms::Entries;
-use seaworthy_server::config::keys::{File, FileOptions};
-use seaworthy_server::config::place::Located;
-use seaworthy_server::config::scalars::Mode;
+use seaworthy_project::forms::Entries;
+use seaworthy_project::keys::{File, FileOptions};
+use seaworthy_project::place::Located;
+use seaworthy_project::scalars::Mode;
 
 /// A configuration file of a [`Server`](super::Server) that has a mode, or is writable.
 ///

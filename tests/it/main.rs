@@ -31,6 +31,8 @@ mod explaining;
 mod explore;
 mod exported;
 mod facts;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod features;
 mod findings;
 #[cfg(feature = "mutations")]
 mod fresh_bugs;

@@ -84,6 +84,7 @@ impl Context {
     }
 
     /// Lets this program end with the status of a simulated command, unless it has an error of its own.
+    #[cfg(feature = "servers")]
     pub(crate) fn pass_on_status(&self, status: u8) {
         self.passed_status.get_or_init(|| status);
     }

@@ -2,6 +2,7 @@
 
 use crate::{CodeCoverage, Exit, Failure};
 use seaworthy_node::Implementation;
+#[cfg(feature = "servers")]
 use seaworthy_server::{ResolvedConfig, ServerError};
 use std::path::Path;
 use std::sync::Arc;
@@ -12,6 +13,7 @@ pub struct Go {
     /// Builds the package in a directory.
     pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
     /// Builds a server in Go, and the client in a directory.
+    #[cfg(feature = "servers")]
     pub server: fn(&Path, &ResolvedConfig, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
     /// Returns the text of a first adapter for the package in a directory.
     pub adapter: fn(&Path) -> Result<String, String>,
@@ -86,6 +88,16 @@ impl Edition {
         let message = format!("{what}: Go packages need the program `seaworthy-go`\n{advice}");
         Err(Failure::new(Exit::Usage, message))
     }
+}
+
+/// Whether this program has the engines that run servers.
+pub(crate) const HAS_SERVERS: bool = cfg!(feature = "servers");
+
+/// Says that `what` needs a program with those engines.
+pub(crate) fn lacks_servers(what: &str) -> Failure {
+    let advice = "use the installed `seaworthy`, or add that feature to `seaworthy` in Cargo.toml";
+    let message = format!("{what}: this program was built without the feature `servers`\n{advice}");
+    Failure::new(Exit::Usage, message)
 }
 
 /// Returns the name of this program for a replay line.

@@ -24,9 +24,12 @@
 //! | `bundle` | the examples, the templates and the manual |
 //! | `edition` | `seaworthy` or `seaworthy-go` |
 //! | `code_coverage` | the blocks of a Go program, or the functions of a native server, that have run |
-//! | [`go_build`] | builds Go packages: the clients of native servers, and programs for the Go engine |
+//! | `go_build` | builds Go packages: the clients of native servers, and programs for the Go engine |
 //! | `exit` | exit codes and errors |
 //! | `node_check` | the steps that check an adapter, and their advice |
+//!
+//! Without the feature `servers`, the program has no engine. It then lacks `go_build`, `commands/exec.rs` and
+//! `code_coverage/functions.rs`, and `nodes/no_engines.rs` takes the place of `nodes/engines.rs`.
 //!
 //! # To add X, edit these files
 //!
@@ -36,7 +39,7 @@
 //! | a command | the same, its arm in `commands/mod.rs`, and its group and an example in `args/help/mod.rs` |
 //! | a warning of a command | `conclusion/warning.rs`, and its example in `reports/tests/warnings.rs` |
 //! | an option that names an output file | also `reports/output_paths.rs` |
-//! | a key of the project file | `nodes/project/read.rs`; for a server, `config/` of `seaworthy-server` |
+//! | a key of the project file | `nodes/project/read.rs`; for a server, see `config/` of `seaworthy-server` |
 //! | a step of `check-node` for a feature or convention | `node_check/steps/declared.rs` |
 //! | a file that `init` writes | `commands/init/`, and its path in `src/cli.rs` of the root package |
 
@@ -49,6 +52,7 @@ mod context;
 mod edition;
 mod exit;
 mod failures;
+#[cfg(feature = "servers")]
 pub mod go_build;
 mod input;
 mod node_check;
@@ -62,6 +66,7 @@ pub use edition::{Counting, Edition, Go, GoNode, Lab, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
 pub use input::trace::LINE_MAX as TRACE_LINE_MAX;
+#[cfg(feature = "servers")]
 pub use seaworthy_server::{ResolvedConfig, ServerError, Template};
 
 use args::{Cli, help};

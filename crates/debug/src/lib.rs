@@ -40,6 +40,7 @@ pub use help::{COMMANDS, STEPS};
 pub use recording::{NodeStates, RECORDS_MAX, Recording};
 pub use render::Renderer;
 
+use recording::Part;
 use seaworthy_record::text::escaped;
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::{Predicate, Scenario};
@@ -105,6 +106,18 @@ impl Debugger {
         renderer: Renderer,
     ) -> Result<Self, Unavailable> {
         Ok(Self::of_recording(Recording::of(scenario, seed, limits)?, renderer))
+    }
+
+    /// Does the same as [`Self::new`], but also opens a run without a verdict. Such a session supports only
+    /// `goto` with a record, and [`Self::export`].
+    pub fn for_export(
+        scenario: Scenario,
+        seed: u64,
+        limits: Limits,
+        renderer: Renderer,
+    ) -> Result<Self, Unavailable> {
+        let recording = Recording::part_of(scenario, seed, limits, Part::Last, RECORDS_MAX)?;
+        Ok(Self::of_recording(recording, renderer))
     }
 
     fn of_recording(recording: Recording, renderer: Renderer) -> Self {

@@ -63,10 +63,11 @@
 //!    `CHECKED_READS`, so that a node with a failed disk is asked for it.
 //! 4. **Check it**, unless it is recorded as an existing `Call` or `Request`. Add a `Request` in
 //!    `crates/record/src/record/outside.rs`, its words in `wording.rs` next to it, and an arm in
-//!    [`operation_of_request`]. In `crates/checker/src/oracles/outside/`, add an arm to `begin_request`. An
-//!    operation on keys also needs one in `Store::request`, or it stays unchecked. The store's search knows
-//!    only reads of exact values, so a weaker read needs its own check in `store/reads.rs`. A write or a new
-//!    `Answer` also needs an arm in `crates/runner/src/observers/requests.rs`, and a new `Answer` one in
+//!    `operations/recorded.rs` of `seaworthy-node`. In `crates/checker/src/oracles/outside/`, add an arm to
+//!    `begin_request`. An operation on keys also needs one in `Store::request`, or it stays unchecked. The
+//!    store's search knows only reads of exact values, so a weaker read needs its own check in
+//!    `store/reads.rs`. A write or a new `Answer` also needs an arm in
+//!    `crates/runner/src/observers/requests.rs`, and a new `Answer` one in
 //!    `crates/view/src/narration/progress.rs`. A new rule follows the checklist in
 //!    `crates/record/src/violation/mod.rs`. List a rule of `stream_consistency` that is not about a log in
 //!    `outside/agreement.rs`.
@@ -121,7 +122,7 @@ pub use client::Caller;
 pub use commands::{CommandRule, NamedTexts, Occasion};
 pub use config::{
     BuiltClient, Command, ConfigText, Folder, NativeConfig, OperatorCommand, ResolvedConfig, ServerError,
-    SettingValue, Template, Templates,
+    Template, Templates,
 };
 pub use connect::{ConnectError, implementation};
 pub use description::ClientDescription;
@@ -136,4 +137,4 @@ pub use seaworthy_outcome::WarningKind;
 pub use seaworthy_record::record::DeclaredEvents;
 pub use seaworthy_record::{events::Header, raft::EventKind};
 pub use server::{CommandLauncher, EventLines, Launch, LaunchError, Launcher, Operator, Placement, Server};
-pub use task::{Argument, ClientOutput, Job, Reply, Served, Task, operation_of_call, operation_of_request};
+pub use task::{Argument, ClientOutput, Job, Reply, Served, Task};

@@ -46,7 +46,10 @@ pub(crate) fn features(job: &Job) -> Result<()> {
     tools::component(job, "clippy", "clippy")?;
     let clippy = "clippy --quiet --locked -p seaworthy --lib --no-default-features";
     job.cargo(&format!("{clippy} -- -D warnings"))?;
-    job.cargo(&format!("{clippy} --features servers -- -D warnings"))
+    for features in ["servers", "cli", "strategy,mutations"] {
+        job.cargo(&format!("{clippy} --features {features} -- -D warnings"))?;
+    }
+    Ok(())
 }
 
 pub(crate) fn rustdoc(job: &Job) -> Result<()> {

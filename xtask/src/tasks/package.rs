@@ -144,6 +144,27 @@ fn build_and_run(job: &Job, name: &str, source: &str, patches: &str) -> Result<(
     let arguments = "run scenarios/leader_disconnect_reconnect_5.json --seeds 0..2 -v";
     outside.passes(arguments)?.prints("PASS")?;
     same(&ours.passes(arguments)?.stdout, &outside.with_node("builtin").passes(arguments)?.stdout)?;
+    refuse_servers(job, &outside)?;
     job.say(format!("{name} passes its checks, and runs the built-in node with our digest"));
+    Ok(())
+}
+
+/// Checks that an adapter's program reads a project file with a server, and refuses what needs an engine.
+fn refuse_servers(job: &Job, adapter: &Program<'_>) -> Result<()> {
+    write(job.temporary("mixed.toml"), "[node.store]\nprogram = \"./store\"\nclient = \"./client\"\n")?;
+    adapter.passes("fuzz --seed 1 --runs 1 --project $TMP/mixed.toml")?;
+    adapter.passes("nodes --project $TMP/mixed.toml")?.prints("store")?;
+
+    for arguments in ["fuzz --node store --project $TMP/mixed.toml", "exec -- true", "init --server store"] {
+        let refused = adapter.attempt(arguments, "")?;
+        refused.check(refused.code == Some(2), "expected a usage error")?;
+        refused.prints("without the feature `servers`")?;
+    }
+
+    let offers_exec = |program: &Program<'_>| -> Result<bool> {
+        Ok(program.passes("--help")?.lines("  exec ").next().is_some())
+    };
+    ensure!(offers_exec(&Program::new(job, builds::sized(job)?))?, "our program does not offer `exec`");
+    ensure!(!offers_exec(adapter)?, "the program of an adapter offers `exec`");
     Ok(())
 }

@@ -2,7 +2,6 @@
 
 use clap::Args;
 use seaworthy_scenario::Seed;
-use seaworthy_server::{Folder, Template};
 use sim_core::Span;
 use std::path::PathBuf;
 
@@ -43,15 +42,25 @@ pub(crate) struct Exec {
     pub(crate) project: Option<PathBuf>,
 }
 
+/// The value of `--folder`.
+#[derive(Clone, Debug)]
+pub(crate) struct Folder {
+    /// Where the command sees it.
+    #[cfg_attr(not(feature = "servers"), expect(dead_code, reason = "the program only refuses `exec`"))]
+    pub(crate) path: Option<String>,
+    pub(crate) real: String,
+}
+
 fn folder(text: &str) -> Result<Folder, &'static str> {
     let (path, real) = text.split_once('=').map_or((None, text), |(path, real)| (Some(path), real));
+    #[cfg(feature = "servers")]
     if let Some(path) = path {
-        Folder::check_path(path)?;
+        seaworthy_server::Folder::check_path(path)?;
     }
     if real.is_empty() {
         return Err("expected a real path, as in `testdata` or `/app/testdata=testdata`");
     }
-    Ok(Folder { path: path.map(String::from), real: Template { text: real.into(), ..Template::default() } })
+    Ok(Folder { path: path.map(String::from), real: real.into() })
 }
 
 fn variable(text: &str) -> Result<(String, String), &'static str> {

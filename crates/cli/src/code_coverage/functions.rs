@@ -1,10 +1,12 @@
 //! The report on the functions of a native server.
 
+use super::{CodeCoverage, Executed, Functions, Profile};
 use core::cmp::Reverse;
 use seaworthy_record::text::escaped;
-use seaworthy_server::coverage::{Inlining, SourceFunction};
+use seaworthy_server::coverage::{FunctionCoverage, Inlining, SourceFunction};
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::sync::Arc;
 
 /// The most rows of the overview.
 const ROWS_MAX: usize = 10;
@@ -19,8 +21,21 @@ const UNSEEN_COPIES: &str = "without debug information, a function that ran only
                              counts as never called, or is missing";
 const EMPTY_COPIES: &str = "inlined calls count too, unless the compiler has left no instruction of them";
 
+impl CodeCoverage {
+    /// Sets the functions of a native server. Only the first call counts.
+    pub(crate) fn declare_functions(&self, functions: Arc<FunctionCoverage>) {
+        self.functions.get_or_init(|| Box::new(functions));
+    }
+}
+
+impl Functions for Arc<FunctionCoverage> {
+    fn profile(&self) -> Profile<'_> {
+        Box::new(FunctionProfile::new(self.snapshot()))
+    }
+}
+
 /// The functions of a program in the order of their files and lines, each with whether it has run.
-pub(crate) struct FunctionProfile<'a>(Vec<(&'a SourceFunction, bool)>);
+struct FunctionProfile<'a>(Vec<(&'a SourceFunction, bool)>);
 
 /// The functions of a file or a folder.
 #[derive(Clone, Copy, Default)]
@@ -44,14 +59,32 @@ fn folder_of(function: &SourceFunction) -> &str {
 }
 
 impl<'a> FunctionProfile<'a> {
-    pub(super) fn new(mut functions: Vec<(&'a SourceFunction, bool)>) -> Self {
+    fn new(mut functions: Vec<(&'a SourceFunction, bool)>) -> Self {
         functions.sort_by_key(|&(function, _)| (&function.source, &function.name));
         Self(functions)
     }
 
+    /// Says what inlining hides.
+    fn inaccuracy(&self) -> &'static str {
+        let lacks_lines = self.0.iter().any(|(function, _)| function.inlining == Inlining::Unknown);
+        if lacks_lines { UNSEEN_COPIES } else { EMPTY_COPIES }
+    }
+
+    fn counts(&self, group_of: fn(&SourceFunction) -> &str) -> BTreeMap<&'a str, Count> {
+        let mut counts = BTreeMap::<_, Count>::new();
+        for (function, is_reached) in self.0.iter().filter(|(it, _)| !file_of(it).contains(GENERATED)) {
+            let count = counts.entry(group_of(function)).or_default();
+            count.all += 1;
+            count.unreached += usize::from(!is_reached);
+        }
+        counts
+    }
+}
+
+impl Executed for FunctionProfile<'_> {
     /// Returns a line for each function, with its state, its source and its name between tabs.
-    pub(super) fn text(&self) -> String {
-        let mut text = format!("# {}\n# {}\n", self.summary(), self.warning());
+    fn text(&self) -> String {
+        let mut text = format!("# {}\n# {}\n", self.summary(), self.inaccuracy());
         for (function, is_reached) in &self.0 {
             let state = match function.inlining {
                 _ if *is_reached => "ran",
@@ -68,30 +101,18 @@ impl<'a> FunctionProfile<'a> {
         text
     }
 
-    pub(super) fn summary(&self) -> String {
+    fn summary(&self) -> String {
         let all = self.0.len();
         let reached = self.0.iter().filter(|(_, is_reached)| *is_reached).count();
         format!("the runs executed {reached} of {all} functions ({}%)", reached * 100 / all.max(1))
     }
 
-    /// Says what inlining hides.
-    pub(super) fn warning(&self) -> &'static str {
-        let lacks_lines = self.0.iter().any(|(function, _)| function.inlining == Inlining::Unknown);
-        if lacks_lines { UNSEEN_COPIES } else { EMPTY_COPIES }
-    }
-
-    fn counts(&self, group_of: fn(&SourceFunction) -> &str) -> BTreeMap<&'a str, Count> {
-        let mut counts = BTreeMap::<_, Count>::new();
-        for (function, is_reached) in self.0.iter().filter(|(it, _)| !file_of(it).contains(GENERATED)) {
-            let count = counts.entry(group_of(function)).or_default();
-            count.all += 1;
-            count.unreached += usize::from(!is_reached);
-        }
-        counts
+    fn warning(&self) -> Option<&str> {
+        Some(self.inaccuracy())
     }
 
     /// Returns lines about the files or folders with the most functions that have never run.
-    pub(super) fn overview(&self) -> Vec<String> {
+    fn overview(&self) -> Vec<String> {
         let folders = self.counts(folder_of);
         let counts = if folders.len() > FOLDERS_MAX { folders } else { self.counts(file_of) };
         let mut rows = Vec::from_iter(counts.into_iter().filter(|(_, count)| count.unreached > 0));
@@ -111,11 +132,11 @@ impl<'a> FunctionProfile<'a> {
         if others > 0 {
             lines.push(format!("  {others:>5} elsewhere"));
         }
-        lines.push(self.warning().to_string());
+        lines.push(self.inaccuracy().to_string());
         lines
     }
 
-    pub(super) fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>> {
+    fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>> {
         let mut by_file = BTreeMap::<_, Vec<_>>::new();
         for (function, _) in self.0.iter().filter(|(_, is_reached)| !is_reached) {
             by_file.entry(file_of(function)).or_default().push(function.name.as_str());

@@ -1,14 +1,13 @@
 //! The code that a command's runs have executed: blocks in the Go engine, or functions in the native one.
 
+#[cfg(feature = "servers")]
 mod functions;
 
-use functions::FunctionProfile;
-use seaworthy_server::coverage::FunctionCoverage;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
 
 /// Statements that run one after the other, as `go tool cover` groups them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,22 +24,23 @@ pub struct CodeBlock {
     pub function: Option<(String, u32)>,
 }
 
+/// The functions of a native server. This erases the engine's type, which not every program has.
+trait Functions: core::fmt::Debug + Send + Sync {
+    /// Returns what has run so far.
+    fn profile(&self) -> Profile<'_>;
+}
+
 /// Collects the code that runs. All threads share it.
 #[derive(Debug, Default)]
 pub struct CodeCoverage {
     blocks: OnceLock<Vec<(CodeBlock, AtomicBool)>>,
-    functions: OnceLock<Arc<FunctionCoverage>>,
+    functions: OnceLock<Box<dyn Functions>>,
 }
 
 impl CodeCoverage {
     /// Sets the blocks of the program. Only the first call counts.
     pub fn declare(&self, blocks: Vec<CodeBlock>) {
         self.blocks.get_or_init(|| blocks.into_iter().map(|block| (block, AtomicBool::new(false))).collect());
-    }
-
-    /// Sets the functions of a native server. Only the first call counts.
-    pub(crate) fn declare_functions(&self, functions: Arc<FunctionCoverage>) {
-        self.functions.get_or_init(|| functions);
     }
 
     /// Notes that the block at this position has run.
@@ -58,66 +58,43 @@ impl CodeCoverage {
     /// Returns what has run so far.
     pub(crate) fn profile(&self) -> Profile<'_> {
         if let Some(functions) = self.functions.get() {
-            return Profile::Functions(FunctionProfile::new(functions.snapshot()));
+            return functions.profile();
         }
         let blocks = self.blocks.get().into_iter().flatten();
         let blocks = blocks.map(|(block, is_reached)| (block, is_reached.load(Ordering::Relaxed)));
-        Profile::Blocks(BlockProfile(blocks.collect()))
+        Box::new(BlockProfile(blocks.collect()))
     }
 }
 
 /// What has run up to some moment.
-pub(crate) enum Profile<'a> {
-    Blocks(BlockProfile<'a>),
-    Functions(FunctionProfile<'a>),
-}
+pub(crate) type Profile<'a> = Box<dyn Executed + 'a>;
 
-impl Profile<'_> {
+/// The report on the blocks or the functions that have run.
+pub(crate) trait Executed {
     /// Returns the contents of its file.
-    pub(crate) fn text(&self) -> String {
-        match self {
-            Self::Blocks(blocks) => blocks.text(),
-            Self::Functions(functions) => functions.text(),
-        }
-    }
+    fn text(&self) -> String;
 
     /// Says how much has run.
-    pub(crate) fn summary(&self) -> String {
-        match self {
-            Self::Blocks(blocks) => blocks.summary(),
-            Self::Functions(functions) => functions.summary(),
-        }
-    }
+    fn summary(&self) -> String;
 
     /// Returns the lines that follow the summary in a terminal.
-    pub(crate) fn overview(&self) -> Vec<String> {
-        match self {
-            Self::Blocks(_) => Vec::new(),
-            Self::Functions(functions) => functions.overview(),
-        }
+    fn overview(&self) -> Vec<String> {
+        Vec::new()
     }
 
     /// Says where it may be wrong.
-    pub(crate) fn warning(&self) -> Option<&str> {
-        match self {
-            Self::Blocks(_) => None,
-            Self::Functions(functions) => Some(functions.warning()),
-        }
+    fn warning(&self) -> Option<&str> {
+        None
     }
 
     /// Returns the functions that have never run, by file.
-    pub(crate) fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>> {
-        match self {
-            Self::Blocks(blocks) => blocks.unreached_functions(),
-            Self::Functions(functions) => functions.unreached_functions(),
-        }
-    }
+    fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>>;
 }
 
 /// The blocks of a program, each with whether it has run.
-pub(crate) struct BlockProfile<'a>(Vec<(&'a CodeBlock, bool)>);
+struct BlockProfile<'a>(Vec<(&'a CodeBlock, bool)>);
 
-impl BlockProfile<'_> {
+impl Executed for BlockProfile<'_> {
     /// Returns the file that `go tool cover` reads.
     fn text(&self) -> String {
         let mut text = "mode: set\n".to_string();

@@ -2,8 +2,8 @@
 
 use crate::args::Exec;
 use crate::context::Context;
+use crate::nodes::engines;
 use crate::nodes::project::Project;
-use crate::nodes::server;
 use crate::reports::strace;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -11,6 +11,7 @@ use core::ops::ControlFlow;
 use seaworthy_record::record::Thread;
 use seaworthy_record::text::escaped;
 use seaworthy_server::exec::{Ending, Finished, Invocation, Printed};
+use seaworthy_server::{Folder, Template};
 use std::io::{self, Write};
 
 /// The status that a shell reports for SIGPIPE.
@@ -25,22 +26,26 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
     } else {
         Project::default()
     };
+    let folders = Vec::from_iter(args.folder.iter().map(|folder| Folder {
+        path: folder.path.clone(),
+        real: Template { text: folder.real.clone(), ..Template::default() },
+    }));
     let invocation = Invocation {
         program: &args.command[0],
         arguments: &args.command[1..],
         node: args
             .node
             .as_deref()
-            .map(|name| server::native_config(&project, name, args.role.as_deref()))
+            .map(|name| engines::native_config(&project, name, args.role.as_deref()))
             .transpose()?,
-        folders: &args.folder,
+        folders: &folders,
         environment: &args.env,
         directory: args.directory.as_deref(),
         seed: args.seed.0,
         time_max: args.time_limit,
     };
     let command = seaworthy_native::prepare_command(&invocation)
-        .map_err(|error| server::failure("exec", &project, error, output))?;
+        .map_err(|error| engines::failure("exec", &project, error, output))?;
 
     let mut is_within_line = false;
     let Finished { ending, unsupported_calls, digest } =

@@ -8,6 +8,7 @@ mod check_node;
 mod completions;
 mod debug;
 mod diff;
+#[cfg(feature = "servers")]
 mod exec;
 mod explain;
 mod explore;
@@ -63,7 +64,10 @@ fn run_command(command: &Command, context: &Context, output: &mut Output) -> Res
         Command::Init(args) => init::init(args, context.edition, output),
         Command::Manual { page } => manual::manual(page.as_deref(), output),
         Command::CheckNode(args) => check_node::check_node(args, context, output),
+        #[cfg(feature = "servers")]
         Command::Exec(args) => exec::exec(args, context, output),
+        #[cfg(not(feature = "servers"))]
+        Command::Exec(_) => Err(crate::edition::lacks_servers("exec")),
         Command::Run(args) => run::run(args, context, output),
         Command::Fuzz(args) => fuzz::fuzz(args, context, output),
         Command::Explore(args) => explore::explore(args, context, output),

@@ -7,7 +7,6 @@ use crate::nodes::implied::Implied;
 use crate::nodes::project::{NamedNode, Source};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_failure::report::quoted;
 use seaworthy_node::{Declaration, Difference, Feature, NodeRole};
 use seaworthy_record::text::{escaped, wrap};
 
@@ -73,26 +72,11 @@ fn feature_rows(node: &Declaration) -> Vec<(&'static str, String)> {
 
 /// Returns the keys of the project file that say where a node comes from, each with its value.
 fn source_rows(source: &Source) -> Vec<(&'static str, String)> {
-    let (directory, config) = match source {
-        Source::Command { command, .. } => return vec![("command", command.clone())],
-        Source::Go(package) => return vec![("go", package.clone())],
-        Source::Server { directory, config } => (directory, config),
-    };
-
-    let mut rows = Vec::from_iter(directory.clone().map(|directory| ("go", directory)));
-    let Some(native) = &config.native else {
-        rows.push(("server", config.package.clone()));
-        return rows;
-    };
-    rows.insert(0, ("program", native.program.text.clone()));
-    if !config.roles.is_empty() {
-        rows.push(("roles", config.role_names().join(", ")));
+    match source {
+        Source::Command { command, .. } => vec![("command", command.clone())],
+        Source::Go(package) => vec![("go", package.clone())],
+        Source::Server(server) => server.rows(),
     }
-    if let Some(client) = &native.client {
-        let words = [&client.program].into_iter().chain(&client.arguments).map(|word| quoted(&word.text));
-        rows.push(("client", words.collect::<Vec<_>>().join(" ")));
-    }
-    rows
 }
 
 pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> Result<Exit, Failure> {

@@ -34,7 +34,9 @@ impl Nodes<'_> {
         }
 
         started?;
-        self.check_variant(path, label)
+        #[cfg(feature = "servers")]
+        self.check_variant(path, label)?;
+        Ok(())
     }
 }
 

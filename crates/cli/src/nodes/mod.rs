@@ -8,11 +8,14 @@
 //! `other` and the project file has several nodes, `replay` asks for `--node other` instead of starting it.
 
 mod capsules;
+#[cfg_attr(not(feature = "servers"), path = "no_engines.rs")]
+pub(crate) mod engines;
 pub(crate) mod go;
 pub(crate) mod implied;
 pub(crate) mod project;
-pub(crate) mod server;
+mod server;
 mod starting;
+#[cfg(feature = "servers")]
 mod variants;
 
 pub(crate) use capsules::stored_files_advice;
@@ -143,7 +146,7 @@ impl<'a> Nodes<'a> {
 
         if let Some(path) = &args.use_files {
             let arguments = [server::use_files(path), nodes.project_arguments.clone()].concat();
-            let node = context.connect(server::load_stored(path)?, arguments, None);
+            let node = context.connect(engines::load_stored(path)?, arguments, None);
             nodes.short_name = node.declaration().name().to_string().into();
             nodes.chosen = Some(node);
             return Ok(nodes);
@@ -355,8 +358,8 @@ impl<'a> Nodes<'a> {
                  in {}",
                 match source {
                     Source::Command { .. } => "run its command",
-                    Source::Server { config, .. } if config.native.is_some() => "run its program",
-                    Source::Go(_) | Source::Server { .. } => "build its package",
+                    Source::Server(server) => engines::effect_of_choosing(label, server)?,
+                    Source::Go(_) => "build its package",
                 },
                 self.project.name()
             ),

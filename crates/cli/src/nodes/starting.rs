@@ -1,7 +1,7 @@
 //! Starts the command of a node, builds its Go package, or loads its server.
 
 use super::project::{NamedNode, Project, Source};
-use super::{go, server};
+use super::{engines, go, server};
 use crate::context::{Context, Started};
 use crate::edition::Lab;
 use crate::terminal::output::Output;
@@ -66,9 +66,9 @@ pub(super) fn start_entry(
                 not_started(&format!("--node {name}, whose command is in {}", project.name()), &why)
             }),
         Source::Go(package) => go::load(&what(package), &project.resolve(package), None, context, output),
-        Source::Server { directory, config } => {
+        Source::Server(server) => {
             let what = format!("the server {name} in {}", project.name());
-            server::load(&what, project, directory.as_deref(), config, context, output)
+            engines::load(&what, project, server, context, output)
         }
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! Both configurations declare the same name, so only the version in the capsule tells them apart.
 
+use super::project::Server;
 use super::{Nodes, name, version};
 use crate::Failure;
 use seaworthy_record::text::escaped;
@@ -18,7 +19,7 @@ impl Nodes<'_> {
             return Ok(());
         }
 
-        let is_its_variant = |config: &ResolvedConfig| self.is_variant_of(config, label);
+        let is_its_variant = |server: &Server| self.is_variant_of(&server.config, label);
         let Some(own) = self.project.nodes.iter().find(|node| node.server().is_some_and(is_its_variant))
         else {
             return Ok(());

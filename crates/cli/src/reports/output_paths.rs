@@ -14,7 +14,7 @@ use same_file::Handle;
 use seaworthy_failure::capsule;
 use seaworthy_failure::file_kind::guard::{self, Contents, Protected};
 use seaworthy_failure::words::shown;
-use seaworthy_server::config::FILE_SIZE_MAX;
+use seaworthy_project::FILE_SIZE_MAX;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -98,7 +98,7 @@ impl<'a> Paths<'a> {
                     .output("--html", args.html.as_ref())
             }
             Command::Exec(args) => {
-                let folders = args.folder.iter().map(|folder| &folder.real.text);
+                let folders = args.folder.iter().map(|folder| &folder.real);
                 let inputs = folders.chain(args.command.first()).map(PathBuf::from).collect();
                 Self { inputs, project: args.project.as_deref(), ..paths }
                     .output("--strace", args.strace.as_ref())

@@ -1,11 +1,10 @@
 //! The file of `--strace`: the system calls of one run or one command.
 
+use crate::nodes::engines;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_runner::build::abilities;
 use seaworthy_scenario::Scenario;
-use seaworthy_server::call_log;
-use std::fs::File;
 use std::path::Path;
 
 /// Refuses a log of a scenario whose nodes make no system calls.
@@ -23,12 +22,8 @@ pub(crate) fn record<T>(
     output: &mut Output,
     run: impl FnOnce(&mut Output) -> T,
 ) -> Result<T, Failure> {
-    let Some(path) = path else { return Ok(run(output)) };
-    let file = File::create(path).map_err(|error| Failure::file(path, error))?;
-
-    let (result, error) = call_log::record(file, || run(output));
-    if let Some(error) = error {
-        output.not_written(Failure::file(path, error));
+    match path {
+        Some(path) => engines::log_calls(path, output, run),
+        None => Ok(run(output)),
     }
-    Ok(result)
 }

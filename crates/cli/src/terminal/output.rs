@@ -132,6 +132,7 @@ impl Output {
     }
 
     /// Returns whether standard output takes no more bytes.
+    #[cfg(feature = "servers")]
     pub(crate) const fn is_closed(&self) -> bool {
         self.closed
     }

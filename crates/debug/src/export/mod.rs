@@ -8,8 +8,8 @@ mod logs;
 mod report;
 mod traffic;
 
-use crate::recording::{Part, RECORDS_MAX, Recording};
-use crate::{Debugger, Renderer};
+use crate::Debugger;
+use crate::recording::Recording;
 use core::cell::Cell;
 use logs::Logs;
 use report::{Captured, Crash};
@@ -18,8 +18,7 @@ use seaworthy_failure::words::{counted, shown};
 use seaworthy_outcome::Verdict;
 use seaworthy_record::record::{MessageFacts, Note, Record};
 use seaworthy_record::text::time;
-use seaworthy_runner::{Inspection, Inspector, Limits, Run, Unavailable};
-use seaworthy_scenario::Scenario;
+use seaworthy_runner::{Inspection, Inspector, Run};
 use sim_core::disk::tree::Tree;
 use sim_core::record::Capture;
 use sim_core::{Interest, Observer, ProcessId, Stamp};
@@ -32,18 +31,6 @@ const WARNING: &str = "warning: the export may hold secrets, such as passwords a
     configuration, logs and data; read it before you share it\n";
 
 impl Debugger {
-    /// Does the same as [`Self::new`], but also opens a run without a verdict. Such a session supports only
-    /// `goto` with a record, and [`Self::export`].
-    pub fn for_export(
-        scenario: Scenario,
-        seed: u64,
-        limits: Limits,
-        renderer: Renderer,
-    ) -> Result<Self, Unavailable> {
-        let recording = Recording::part_of(scenario, seed, limits, Part::Last, RECORDS_MAX)?;
-        Ok(Self::of_recording(recording, renderer))
-    }
-
     /// Writes a report, the logs, the files and the traffic up to the current event into a new or empty
     /// folder. Returns lines that say what it holds.
     ///

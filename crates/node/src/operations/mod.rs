@@ -6,6 +6,7 @@
 //! test generates `docs/client-operations.md`. The documentation of `seaworthy-server` lists what else a new
 //! operation needs.
 
+pub mod recorded;
 mod table;
 
 pub use table::ClientOperation;

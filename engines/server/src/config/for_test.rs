@@ -1,11 +1,11 @@
 //! Resolves the server configuration of a Rust test: the project file's keys, and over them the test's own.
 
 use super::ResolvedConfig;
-use super::document::{Document, NodeSection, server_keys};
-use super::keys::ServerConfig;
 use super::native::ConfigText;
-use super::place::{ConfigError, Place, Text};
 use super::resolve::resolve_with_any_client;
+use seaworthy_project::keys::ServerConfig;
+use seaworthy_project::place::{ConfigError, Place, Text};
+use seaworthy_project::{Document, NodeSection, server_keys};
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
 
@@ -27,7 +27,7 @@ pub fn resolve_for_test(
     let nodes = document.nodes()?;
     let (name, configured) = match nodes.iter().find(|node| node.name.value == name.value) {
         Some(node) if node.get("command").is_some() => return Err(node.name.error(NO_SERVER)),
-        Some(node) => (&node.name, node.server_config()?),
+        Some(node) => (&node.name, node.read::<ServerConfig>()?),
         None if project.is_some() => return Err(no_such_node(&name.value, &nodes)),
         None => (name, ServerConfig::default()),
     };
@@ -57,7 +57,7 @@ pub fn resolve_for_test(
     native.text = Some(ConfigText {
         name: name.value.clone(),
         project: project.map(String::from),
-        keys: keys.to_toml(),
+        keys: keys_to_toml(keys),
         has_test_client,
     });
     Ok(configured.server)
@@ -76,6 +76,12 @@ pub fn resolve_stored(text: &ConfigText) -> Result<ResolvedConfig, ConfigError> 
         native.text = Some(text.clone());
     }
     Ok(config)
+}
+
+/// Returns keys in TOML, as the files next to a capsule store those of a test.
+#[must_use]
+pub fn keys_to_toml(keys: &ServerConfig) -> String {
+    toml::to_string(keys).expect("TOML can write every value of a server configuration")
 }
 
 fn no_such_node(name: &str, nodes: &[NodeSection<'_>]) -> ConfigError {

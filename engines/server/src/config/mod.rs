@@ -1,61 +1,48 @@
 //! The server configuration, and the [`Server`] that it describes. The command line and Rust tests share this
 //! module, so a key means the same in both, and has the same errors.
 //!
-//! serde reads a [`ServerConfig`](keys::ServerConfig) from the project file, or a test sets its keys. That
-//! value is checked, and becomes a [`ResolvedConfig`] with all defaults and inherited keys, which an engine
-//! loads.
+//! serde reads a [`ServerConfig`](seaworthy_project::keys::ServerConfig) from the project file, or a test
+//! sets its keys. That value is checked, and becomes a [`ResolvedConfig`] with all defaults and inherited
+//! keys, which an engine loads.
 //!
 //! | module | job |
 //! |---|---|
-//! | `keys.rs`, `scalars.rs`, `value.rs` | the keys as they are written, and the types of their values |
-//! | `forms.rs`, `place.rs` | how serde reads such a type; where a value was written |
-//! | `document.rs` | the nodes of a project file, and the words for serde's errors |
 //! | `resolve/`, `for_test.rs` | the checks, the defaults, `like` and roles; a test's keys over the file's |
 //! | `native.rs` | the resolved keys of a Linux program |
 //! | `templates.rs`, `variables.rs`, `outputs.rs`, `effects.rs` | the templates, and what they read |
 //!
-//! To add a key, declare it in `keys.rs`, check it in `resolve/`, store it in [`ResolvedConfig`], give it a
-//! method in `src/testing/server.rs` of the root package, and describe it in `docs/server-reference.md`. If
-//! each role can have its own value, add it to [`RoleConfig`](keys::RoleConfig) too.
+//! To add a key, declare it in [`seaworthy_project::keys`], check it in `resolve/`, store it in
+//! [`ResolvedConfig`], give it a method in `src/testing/server.rs` of the root package, and describe it in
+//! `docs/server-reference.md`. If each role can have its own value, add it to `RoleConfig` too.
 
-mod document;
 mod effects;
 mod for_test;
-pub mod forms;
-pub mod keys;
 mod native;
 mod outputs;
-pub mod place;
 mod resolve;
-pub mod scalars;
 mod templates;
 #[cfg(test)]
 mod tests;
-mod value;
 mod variables;
 
-pub use document::{Document, NodeSection, has_server};
-pub use for_test::{resolve_for_test, resolve_stored};
+pub use for_test::{keys_to_toml, resolve_for_test, resolve_stored};
 pub use native::{BuiltClient, Command, ConfigText, Folder, NativeConfig, OperatorCommand};
-pub use resolve::{ConfiguredServer, main_package, resolve};
+pub use resolve::{ConfiguredServer, resolve};
 pub use templates::Templates;
-pub use value::SettingValue;
 
 use crate::layout::Roster;
 use crate::server::{EventLines, Operator, Server};
 use core::fmt;
 use core::ops::Range;
-use place::Place;
 use seaworthy_node::{FaultTolerance, NodeRole, Setting, TimeoutRange};
 use seaworthy_outcome::WarningKind;
+use seaworthy_project::SettingValue;
+use seaworthy_project::place::Place;
 use seaworthy_scenario::NODES_MAX;
 use serde_json::json;
 use sim_core::Span;
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
-
-/// The maximum size of a project file in bytes.
-pub const FILE_SIZE_MAX: u64 = 1 << 20;
 
 /// The version of a server that has no other.
 const LOCAL: &str = "local";

@@ -2,7 +2,7 @@
 
 use super::outputs::{self, Outputs};
 use super::variables::{Variables, object, of_group, variables};
-use super::{ResolvedConfig, SIZE_MAX, ServerError, SettingValue, Template};
+use super::{ResolvedConfig, SIZE_MAX, ServerError, Template};
 use crate::commands::NamedTexts;
 use crate::layout::{HostError, Layout};
 use crate::server::{Launch, LaunchError, Placement, tree};
@@ -10,6 +10,7 @@ use core::ops::Range;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::ValueKind;
 use minijinja::{AutoEscape, Environment, ErrorKind, UndefinedBehavior, Value, escape_formatter};
+use seaworthy_project::SettingValue;
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
 use sim_core::small_map::SmallSet;

@@ -3,6 +3,7 @@
 use super::ResolvedConfig;
 use crate::server::{Placement, tree};
 use minijinja::Value;
+use seaworthy_project::SettingValue;
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 use sim_core::tcp::address_of;
@@ -18,7 +19,7 @@ pub(super) fn variables(config: &ResolvedConfig, placement: &Placement) -> Varia
     let bugs =
         config.bugs.iter().map(|(name, _)| (name.clone(), (placement.bug.as_ref() == Some(name)).into()));
     let settings =
-        placement.settings.iter().map(|(name, text)| (name.clone(), config.value(name, text).in_template()));
+        placement.settings.iter().map(|(name, text)| (name.clone(), in_template(config.value(name, text))));
 
     let mut variables = of_node(placement.node, placement);
     variables.extend(of_group(&layout.nodes(|_| true), placement));
@@ -72,4 +73,13 @@ pub(super) fn of_group(nodes: &[ProcessId], placement: &Placement) -> Variables 
 /// Returns a map for a template.
 pub(super) fn object(entries: impl IntoIterator<Item = (impl Into<String>, Value)>) -> Value {
     tree(entries.into_iter().map(|(name, value)| (name.into(), value))).into()
+}
+
+/// Returns what a template sees of a setting.
+fn in_template(value: SettingValue) -> Value {
+    match value {
+        SettingValue::Text(text) => text.as_str().into(),
+        SettingValue::Boolean(is_on) => is_on.into(),
+        SettingValue::Number(number) => number.as_i64().map_or_else(|| number.as_f64().into(), Value::from),
+    }
 }

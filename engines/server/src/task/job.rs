@@ -4,7 +4,8 @@
 use super::{CallKind, Reply};
 use seaworthy_node::ClientOperation;
 use seaworthy_node::operations::TaskField;
-use seaworthy_record::record::{Action, Bytes, Call, LeaseAction, Request, Transaction};
+use seaworthy_node::operations::recorded::{on_key, on_lease, on_permission, on_range};
+use seaworthy_record::record::{Action, Bytes, Call, LeaseAction, Transaction};
 use sim_core::{ProcessId, Span};
 
 /// What a [`Task`](super::Task) does.
@@ -177,12 +178,6 @@ impl Job {
         }
     }
 
-    /// Returns whether a recorded call stands for one about a permission.
-    #[must_use]
-    pub const fn is_on_permission(call: &Call) -> bool {
-        call.key >= Call::PERMISSION_KEY
-    }
-
     /// Returns whether it changes nothing. Only the jobs of `call` steps need to be listed.
     pub(crate) const fn is_read(&self) -> bool {
         matches!(self, Self::Read { .. } | Self::Key(Call { action: Action::Get | Action::Query(_), .. }))
@@ -281,61 +276,6 @@ impl Job {
             _ => panic!("a job of `{}` has no field {field:?}", self.name()),
         }
     }
-}
-
-/// Returns the operation of a recorded call, unless no client of a server makes such calls.
-#[must_use]
-pub const fn operation_of_call(call: &Call) -> Option<ClientOperation> {
-    if Job::is_on_permission(call) { Some(on_permission(&call.action)) } else { on_key(&call.action) }
-}
-
-/// Returns the operation of a recorded request, unless it is recorded as an administrative one.
-///
-/// `Publish` has the records of `Append`.
-#[must_use]
-pub const fn operation_of_request(request: &Request) -> Option<ClientOperation> {
-    Some(match request {
-        Request::Append(_) => ClientOperation::Append,
-        Request::ReadLog { .. } | Request::ReadEntry(_) => ClientOperation::Read,
-        Request::Range { revision, .. } => on_range(*revision),
-        Request::Transaction(_) => ClientOperation::Transact,
-        Request::Lease { action, .. } => on_lease(action),
-        Request::Enqueue(_) => ClientOperation::Enqueue,
-        Request::Dequeue { .. } => ClientOperation::Dequeue,
-        Request::Acknowledge(_) => ClientOperation::Acknowledge,
-        Request::State => ClientOperation::State,
-        Request::Administer(_) => return None,
-    })
-}
-
-const fn on_key(action: &Action) -> Option<ClientOperation> {
-    Some(match action {
-        Action::Get => ClientOperation::Get,
-        Action::Put(_) => ClientOperation::Put,
-        Action::Cas(..) => ClientOperation::CompareAndSwap,
-        Action::Delete => ClientOperation::Delete,
-        Action::Execute(_) => ClientOperation::Execute,
-        Action::Query(_) => ClientOperation::Query,
-        // This appends to the value of a key, not to a log.
-        Action::Append(_) => return None,
-    })
-}
-
-const fn on_range(revision: Option<u64>) -> ClientOperation {
-    if revision.is_some() { ClientOperation::RangeAt } else { ClientOperation::Range }
-}
-
-const fn on_lease(action: &LeaseAction) -> ClientOperation {
-    match action {
-        LeaseAction::Grant { .. } => ClientOperation::Lease,
-        LeaseAction::Renew => ClientOperation::Renew,
-        LeaseAction::Revoke => ClientOperation::Revoke,
-        LeaseAction::Read => ClientOperation::Get,
-    }
-}
-
-const fn on_permission(action: &Action) -> ClientOperation {
-    if matches!(action, Action::Get) { ClientOperation::Access } else { ClientOperation::Permit }
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 mod job;
 mod kind;
 
-pub use job::{Argument, Job, operation_of_call, operation_of_request};
+pub use job::{Argument, Job};
 pub(crate) use kind::{CallKind, Form};
 
 use seaworthy_record::record::{Bytes, Found, StreamEntry};

@@ -4,7 +4,7 @@ mod options;
 
 use crate::Exit;
 use crate::args::Cli;
-use crate::edition::Edition;
+use crate::edition::{Edition, HAS_SERVERS};
 use clap::{Command, CommandFactory};
 
 /// The commands that `-h` lists.
@@ -84,6 +84,7 @@ fn examples(name: &str, edition: Edition) -> String {
         let mut options = arguments.split(' ').filter_map(|word| word.strip_prefix("--"));
         options.all(|long| options::is_offered(long, edition))
             && (edition.has_go() || arguments != "--adapter go")
+            && (HAS_SERVERS || !arguments.contains("my-server"))
     };
     let rows = EXAMPLES.iter().filter(|(command, arguments, _)| *command == name && can_run(arguments));
 
@@ -103,8 +104,14 @@ fn laid_out(command: Command, edition: Edition) -> Command {
     let details = command.get_after_help().map(|text| format!("{text}\n\n")).unwrap_or_default();
     let examples = examples(&name, edition);
 
+    let is_offered = match name.as_str() {
+        "mutations" => cfg!(feature = "mutations"),
+        "exec" => HAS_SERVERS,
+        _ => true,
+    };
+
     command
-        .hide(name == "mutations" && !cfg!(feature = "mutations"))
+        .hide(!is_offered)
         .about(options::text(&about, edition))
         .after_long_help(edition.with_name(&details) + &examples)
         .after_help(examples)
@@ -198,6 +205,7 @@ mod tests {
 
     const GO: Edition = Edition::Go(crate::Go {
         package: |_, _, _, _| unreachable!("the help builds nothing"),
+        #[cfg(feature = "servers")]
         server: |_, _, _, _| unreachable!("the help builds nothing"),
         adapter: |_| unreachable!("the help builds nothing"),
         module: &[],

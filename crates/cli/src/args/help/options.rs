@@ -1,6 +1,6 @@
 //! Which options `-h` shows, the groups of the others in `--help`, and what a program does not offer.
 
-use crate::edition::Edition;
+use crate::edition::{Edition, HAS_SERVERS};
 use clap::Arg;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
@@ -42,6 +42,10 @@ const GROUPS: [(&str, &[&str]); 4] = [
 /// The options that only `seaworthy-go` can follow. Other programs still read them, to name that program.
 const ONLY_WITH_GO: [&str; 3] = ["go", "lab", "go-module"];
 
+/// The options that only a program with the feature `servers` can follow.
+const ONLY_WITH_SERVERS: [&str; 8] =
+    ["server", "client", "use-files", "store-files", "strace", "no-trials", "cover-profile", "export"];
+
 /// The parts of help texts that are true only for `seaworthy-go`.
 const ABOUT_GO: [&str; 5] = [
     " or of a Go program",
@@ -64,6 +68,7 @@ pub(super) fn text(text: &str, edition: Edition) -> String {
 pub(super) fn is_offered(long: &str, edition: Edition) -> bool {
     match long {
         "mutation" => cfg!(feature = "mutations"),
+        _ if ONLY_WITH_SERVERS.contains(&long) => HAS_SERVERS,
         _ => edition.has_go() || !ONLY_WITH_GO.contains(&long),
     }
 }
@@ -130,7 +135,9 @@ mod tests {
             let options: Vec<&str> = options.filter_map(Arg::get_long).collect();
             assert!(usual.iter().all(|long| options.contains(long)), "{name}");
         }
-        for long in GROUPS.iter().flat_map(|(_, options)| *options).chain(&ONLY_WITH_GO) {
+        for long in
+            GROUPS.iter().flat_map(|(_, options)| *options).chain(&ONLY_WITH_GO).chain(&ONLY_WITH_SERVERS)
+        {
             assert!(all().any(|option| option.get_long() == Some(long)), "{long}");
         }
 

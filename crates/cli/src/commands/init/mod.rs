@@ -8,7 +8,7 @@ mod server_test;
 
 use crate::args::{Adapter, Init};
 use crate::bundle::Bundle;
-use crate::edition::{Edition, program, quoted_program};
+use crate::edition::{Edition, HAS_SERVERS, lacks_servers, program, quoted_program};
 use crate::input::embedded;
 use crate::nodes::go;
 use crate::terminal::output::Output;
@@ -175,6 +175,9 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
 
     let package = args.folder.as_deref().unwrap_or_else(|| Path::new("."));
     if let Some(server) = &args.server {
+        if !HAS_SERVERS {
+            return Err(lacks_servers("--server"));
+        }
         if args.proptest {
             return server_test::init(package, server, output);
         }

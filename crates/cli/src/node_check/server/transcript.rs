@@ -1,10 +1,10 @@
 //! What the servers of a run printed, and how the operations of their clients ended.
 
 use seaworthy_failure::words::counted;
+use seaworthy_node::operations::recorded::{operation_of_call, operation_of_request};
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_record::record::{Answer, ClientNote, Note, Outcome, ProgramNote, Record};
 use seaworthy_scenario::Scenario;
-use seaworthy_server::{operation_of_call, operation_of_request};
 use sim_core::{DeathKind, ProcessId};
 use std::collections::BTreeMap;
 

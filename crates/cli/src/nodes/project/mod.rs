@@ -7,21 +7,22 @@
 mod near_miss;
 mod read;
 mod search;
+mod server;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use server::Server;
+
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use core::ops::Range;
 use search::{Nearest, Unread, UnreadReason, is_strangers_below, name_in, nearest};
 use seaworthy_campaign::accepted::{Accepted, Finding};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
+use seaworthy_project::FILE_SIZE_MAX;
 use seaworthy_record::text::diagnostics::FileError;
 use seaworthy_record::text::{escaped, file};
-use seaworthy_server::config::{self, FILE_SIZE_MAX};
-use seaworthy_server::{ResolvedConfig, Template};
 use sim_core::Span;
 use std::path::{Path, PathBuf};
 
@@ -32,6 +33,7 @@ const NAME: &str = "seaworthy.toml";
 #[derive(Debug, Default)]
 pub(crate) struct Project {
     path: Option<PathBuf>,
+    #[cfg_attr(not(feature = "servers"), expect(dead_code, reason = "only servers are checked later"))]
     pub(super) text: String,
     pub(crate) nodes: Vec<NamedNode>,
     findings: Vec<Finding>,
@@ -57,17 +59,13 @@ pub(crate) enum Source {
     },
     /// The directory of a Go package, from that of the file.
     Go(String),
-    /// A server, with the directory of its client if that is in Go.
-    Server {
-        directory: Option<String>,
-        config: Box<ResolvedConfig>,
-    },
+    Server(Box<Server>),
 }
 
 impl NamedNode {
-    pub(crate) fn server(&self) -> Option<&ResolvedConfig> {
+    pub(crate) fn server(&self) -> Option<&Server> {
         match &self.source {
-            Source::Server { config, .. } => Some(config),
+            Source::Server(server) => Some(server),
             Source::Command { .. } | Source::Go(_) => None,
         }
     }
@@ -75,7 +73,7 @@ impl NamedNode {
 
 /// Returns the only one of these nodes, or the one that all others are `like`.
 pub(super) fn main_node<'a>(nodes: &[&'a NamedNode]) -> Option<&'a NamedNode> {
-    let declared = |node: &'a NamedNode| node.server().map_or(&node.name, |config| &config.name);
+    let declared = |node: &'a NamedNode| node.server().map_or(&node.name, |server| &server.name);
     match nodes {
         [only] => Some(only),
         _ => nodes.iter().copied().find(|main| nodes.iter().all(|other| *declared(other) == main.name)),
@@ -115,7 +113,8 @@ pub(crate) fn has_server(named: Option<&Path>) -> bool {
 }
 
 fn is_file_with_server(path: &Path) -> bool {
-    path.is_file() && file::read_text(path, FILE_SIZE_MAX).is_ok_and(|text| config::has_server(&text))
+    path.is_file()
+        && file::read_text(path, FILE_SIZE_MAX).is_ok_and(|text| seaworthy_project::has_server(&text))
 }
 
 impl Unread {
@@ -199,15 +198,14 @@ impl Project {
         }
     }
 
-    /// Returns the error for a part of a template of this file.
-    pub(super) fn template_failure(
+    /// Returns the error for these bytes of the file.
+    #[cfg(feature = "servers")]
+    pub(super) fn failure_at(
         &self,
-        template: &Template,
-        part: Option<Range<usize>>,
+        span: core::ops::Range<usize>,
         message: &str,
         output: &Output,
     ) -> Failure {
-        let span = template.locate(part, &self.text);
         failure(self.path(), &read::located(self.path(), &self.text, span, message), output)
     }
 

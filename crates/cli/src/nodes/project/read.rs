@@ -1,6 +1,6 @@
 //! Reads a project file. An error has the line and the column.
 
-use super::{NamedNode, Project, Source};
+use super::{NamedNode, Project, Server, Source};
 use crate::args;
 use core::ops::Range;
 use seaworthy_campaign::Rate;
@@ -9,13 +9,13 @@ use seaworthy_campaign::evidence::{self, Demands, Event, OPTIONS};
 use seaworthy_campaign::results::EvidenceKind;
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
+use seaworthy_project::forms::{Form, OneOrMore, derived, strings};
+use seaworthy_project::place::{ConfigError, List, Located, Text};
+use seaworthy_project::{Document, NodeSection};
 use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_record::text::short;
 use seaworthy_record::violation::{Property, RuleId, Signature};
 use seaworthy_scenario::Step;
-use seaworthy_server::config::forms::{Form, OneOrMore, derived, strings};
-use seaworthy_server::config::place::{ConfigError, List, Located, Text};
-use seaworthy_server::config::{ConfiguredServer, Document, NodeSection, resolve};
 use serde::Deserialize;
 use serde::de::{IgnoredAny, MapAccess};
 use sim_core::Span;
@@ -142,8 +142,7 @@ fn node(section: &NodeSection<'_>, sections: &[NodeSection<'_>]) -> Result<Named
     }
     let name = node_name(&section.name)?;
     if section.is_server() {
-        let ConfiguredServer { directory, server } = resolve(section, sections)?;
-        return Ok(NamedNode { name, source: Source::Server { directory, config: Box::new(server) } });
+        return Ok(NamedNode { name, source: Source::Server(Box::new(Server::read(section, sections)?)) });
     }
 
     for key in ["server", "program"] {

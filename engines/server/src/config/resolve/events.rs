@@ -1,9 +1,9 @@
 //! Resolves the key `events`, which says how a server prints its Raft events.
 
-use crate::config::forms::Form;
-use crate::config::keys::Events;
-use crate::config::place::{ConfigError, List, Located, Text};
 use crate::server::EventLines;
+use seaworthy_project::forms::Form;
+use seaworthy_project::keys::Events;
+use seaworthy_project::place::{ConfigError, List, Located, Text};
 use seaworthy_record::events::Header;
 use seaworthy_record::raft::EventKind;
 use seaworthy_record::record::DeclaredEvents;

@@ -2,10 +2,10 @@
 
 use super::{entries, template};
 use crate::config::ResolvedConfig;
-use crate::config::forms::{Entries, Form};
-use crate::config::keys::{File, FileOptions};
-use crate::config::place::{ConfigError, Located};
-use crate::config::scalars::Mode;
+use seaworthy_project::forms::{Entries, Form};
+use seaworthy_project::keys::{File, FileOptions};
+use seaworthy_project::place::{ConfigError, Located};
+use seaworthy_project::scalars::Mode;
 
 /// Adds the files to a server that has the keys of its program already.
 pub(super) fn add(

@@ -7,16 +7,16 @@ mod roles;
 #[cfg(test)]
 mod tests;
 
-use super::document::NodeSection;
-use super::forms::{Entries, Form};
-use super::keys::ServerConfig;
-use super::place::{ConfigError, List, Located, Text};
-use super::scalars::{Mebibytes, Tolerance};
-use super::{ResolvedConfig, SettingValue, Template};
+use super::{ResolvedConfig, Template};
 use core::fmt::{Debug, Display};
 use core::ops::RangeInclusive;
 use seaworthy_node::{Declaration, FaultTolerance};
 use seaworthy_outcome::WarningKind;
+use seaworthy_project::forms::{Entries, Form};
+use seaworthy_project::keys::ServerConfig;
+use seaworthy_project::place::{ConfigError, List, Located, Text};
+use seaworthy_project::scalars::{Mebibytes, Tolerance, main_package};
+use seaworthy_project::{NodeSection, SettingValue};
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
 use seaworthy_scenario::NODES_MAX;
@@ -45,7 +45,7 @@ pub struct ConfiguredServer {
 ///
 /// If it is invalid, or has no client.
 pub fn resolve(node: &NodeSection<'_>, nodes: &[NodeSection<'_>]) -> Result<ConfiguredServer, ConfigError> {
-    let configured = resolve_with_any_client(&node.name, &node.server_config()?, nodes)?;
+    let configured = resolve_with_any_client(&node.name, &node.read::<ServerConfig>()?, nodes)?;
     let lacking = match &configured.server.native {
         _ if configured.directory.is_some() => return Ok(configured),
         Some(native) if native.client.is_some() => return Ok(configured),
@@ -98,7 +98,7 @@ fn base(like: &Text, own: &ServerConfig, nodes: &[NodeSection<'_>]) -> Result<Se
     }
 
     // A variant that sets one of two alternatives inherits neither.
-    let mut base = node.server_config()?;
+    let mut base = node.read::<ServerConfig>()?;
     if own.server.is_some() || own.program.is_some() {
         base.server = None;
         base.program = None;
@@ -157,17 +157,6 @@ fn warning_kinds(list: &Located<List<WarningKind>>) -> Vec<WarningKind> {
 
 fn package(text: &Text) -> Result<String, ConfigError> {
     main_package(&text.value).map_err(|why| text.error(why))
-}
-
-/// Checks the name of a main package in Go.
-pub fn main_package(text: &str) -> Result<String, String> {
-    if text.is_empty() || text.starts_with(['-', '/']) || text.contains("...") {
-        return Err("expected one main package: an import path, or a directory such as ./cmd/server".into());
-    }
-    if text.contains('@') {
-        return Err("expected a package without a version\n`go get -tool PACKAGE@VERSION` sets that".into());
-    }
-    Ok(text.into())
 }
 
 fn directory(text: &Text) -> Result<String, ConfigError> {

@@ -2,10 +2,10 @@
 
 use super::{resolve_role, sizes};
 use crate::config::ResolvedConfig;
-use crate::config::forms::Entries;
-use crate::config::keys::{Hooks, RoleConfig, ServerConfig};
-use crate::config::place::{ConfigError, Located, Text};
 use seaworthy_node::NodeRole;
+use seaworthy_project::forms::Entries;
+use seaworthy_project::keys::{Hooks, RoleConfig, ServerConfig};
+use seaworthy_project::place::{ConfigError, Located, Text};
 use seaworthy_scenario::{NODES_MAX, Name};
 
 const ROLES_MAX: usize = 16;

@@ -1,10 +1,11 @@
 //! Pins what the keys of a server configuration mean, and which text each error blames. No program runs here.
 
-use crate::config::keys::ServerConfig;
-use crate::config::place::{ConfigError, Place};
-use crate::config::{ConfigText, Document, NativeConfig, ResolvedConfig, resolve_for_test, resolve_stored};
+use crate::config::{ConfigText, NativeConfig, ResolvedConfig, resolve_for_test, resolve_stored};
 use seaworthy_node::FaultTolerance;
 use seaworthy_outcome::WarningKind;
+use seaworthy_project::Document;
+use seaworthy_project::keys::ServerConfig;
+use seaworthy_project::place::{ConfigError, Place};
 use seaworthy_scenario::NODES_MAX;
 use sim_core::Span;
 

@@ -2,12 +2,12 @@
 
 use super::command;
 use crate::commands::{CommandRule, Occasion};
-use crate::config::forms::{Entries, strings};
-use crate::config::keys::{Hook, HookOptions, Hooks};
 use crate::config::native::OperatorCommand;
-use crate::config::place::{ConfigError, Located, Text};
 use crate::config::resolve::check_name;
 use seaworthy_node::ServerOffer;
+use seaworthy_project::forms::{Entries, strings};
+use seaworthy_project::keys::{Hook, HookOptions, Hooks};
+use seaworthy_project::place::{ConfigError, Located, Text};
 use seaworthy_scenario::Name;
 use sim_core::Span;
 

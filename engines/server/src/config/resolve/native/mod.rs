@@ -4,12 +4,12 @@ mod hooks;
 
 use super::{limit, sorted, template};
 use crate::config::Template;
-use crate::config::forms::Form;
-use crate::config::keys::{Client, Folders, ServerConfig, Words};
 use crate::config::native::{Command, Folder, NativeConfig};
-use crate::config::place::{ConfigError, List, Located, Text};
-use crate::config::scalars::Panics;
 use core::fmt::Debug;
+use seaworthy_project::forms::Form;
+use seaworthy_project::keys::{Client, Folders, ServerConfig, Words};
+use seaworthy_project::place::{ConfigError, List, Located, Text};
+use seaworthy_project::scalars::Panics;
 
 /// The keys besides `program`.
 const KEYS: [&str; 14] = [

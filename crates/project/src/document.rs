@@ -83,11 +83,6 @@ impl NodeSection<'_> {
         self.get("command").is_none() && server_keys().any(|key| self.get(key).is_some())
     }
 
-    /// Reads its keys as a server configuration.
-    pub fn server_config(&self) -> Result<ServerConfig, ConfigError> {
-        self.read()
-    }
-
     /// Reads its keys.
     pub fn read<T: Form>(&self) -> Result<T, ConfigError> {
         read(self.keys)
@@ -95,7 +90,7 @@ impl NodeSection<'_> {
 }
 
 /// Returns the keys that only a server has.
-pub(super) fn server_keys() -> impl Iterator<Item = &'static str> {
+pub fn server_keys() -> impl Iterator<Item = &'static str> {
     ServerConfig::KEYS.iter().copied().filter(|key| *key != "go")
 }
 

@@ -147,3 +147,14 @@ impl Serialize for Tolerance {
         }
     }
 }
+
+/// Checks the name of a main package in Go.
+pub fn main_package(text: &str) -> Result<String, String> {
+    if text.is_empty() || text.starts_with(['-', '/']) || text.contains("...") {
+        return Err("expected one main package: an import path, or a directory such as ./cmd/server".into());
+    }
+    if text.contains('@') {
+        return Err("expected a package without a version\n`go get -tool PACKAGE@VERSION` sets that".into());
+    }
+    Ok(text.into())
+}

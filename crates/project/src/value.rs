@@ -5,7 +5,6 @@
 use super::forms::Form;
 use super::scalars::ALTERNATIVES;
 use core::fmt;
-use minijinja::Value;
 use serde::Serialize;
 use serde_json::Number;
 
@@ -19,17 +18,6 @@ pub enum SettingValue {
     Boolean(bool),
     /// A number. Its text is the one that JSON prints, such as `1.5` for `1.50`.
     Number(Number),
-}
-
-impl SettingValue {
-    /// Returns what a template sees.
-    pub(super) fn in_template(&self) -> Value {
-        match self {
-            Self::Text(text) => text.as_str().into(),
-            Self::Boolean(is_on) => (*is_on).into(),
-            Self::Number(number) => number.as_i64().map_or_else(|| number.as_f64().into(), Value::from),
-        }
-    }
 }
 
 impl Form for SettingValue {

@@ -1,7 +1,7 @@
 //! A server configuration as the user has written it, in a project file or in a Rust test.
 //!
-//! The types say only which forms a key takes. `resolve/` checks the values, so that both sources get the
-//! same errors.
+//! The types say only which forms a key takes. `seaworthy-server` checks the values, so that both sources
+//! get the same errors.
 
 use super::forms::{Entries, Form, OneOrMore, derived};
 use super::place::{List, Located};
@@ -148,12 +148,6 @@ impl ServerConfig {
         }
         self.or(lower)
     }
-
-    /// Returns its keys in TOML, as the files next to a capsule store those of a test.
-    #[must_use]
-    pub fn to_toml(&self) -> String {
-        toml::to_string(self).expect("TOML can write every value of a server configuration")
-    }
 }
 
 keys! {
@@ -202,7 +196,8 @@ keys! {
 
 impl RoleConfig {
     /// Returns the keys that a role has in common with a server configuration.
-    pub(super) fn into_shared(self) -> ServerConfig {
+    #[must_use]
+    pub fn into_shared(self) -> ServerConfig {
         ServerConfig {
             program: self.program,
             arguments: self.arguments,

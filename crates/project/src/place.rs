@@ -92,7 +92,8 @@ pub struct ConfigError {
 
 impl ConfigError {
     /// Creates an error about these bytes of the project file.
-    pub(super) const fn in_file(span: Range<usize>, message: String) -> Self {
+    #[must_use]
+    pub const fn in_file(span: Range<usize>, message: String) -> Self {
         Self { place: Place::File(span), found: String::new(), message }
     }
 }

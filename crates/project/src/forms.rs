@@ -219,7 +219,7 @@ impl<T: Form> Form for OneOrMore<T> {
 
 impl<T: Clone> Located<OneOrMore<T>> {
     /// Returns it as a list.
-    pub(super) fn to_list(&self) -> Located<List<T>> {
+    pub fn to_list(&self) -> Located<List<T>> {
         self.place.holding(match &self.value {
             OneOrMore::One(value) => vec![self.place.holding(value.clone())],
             OneOrMore::More(list) => list.clone(),
