@@ -57,6 +57,7 @@ mod junit;
 mod linear;
 mod liveness_check;
 mod liveness_failures;
+mod malformed;
 mod manual;
 mod marks;
 mod merging;

@@ -56,7 +56,7 @@ fn prose_scripts_and_raw_strings_have_at_most_130_columns() {
             let is_row = line.starts_with('|')
                 || path == "docs/scenario-reference.md"
                 || line.contains("](")
-                || path.starts_with("tests/malformed")
+                || path.starts_with("tests/it/malformed")
                 || path.starts_with("tests/it/steps");
             if line.chars().count() > 130 && !is_row {
                 long.push(format!("{path}:{number}"));

@@ -65,7 +65,7 @@ fn sites() -> Vec<Site> {
         }
     }
 
-    let everything = Scenario::parse("everything.json", include_str!("../../malformed/everything.json"));
+    let everything = Scenario::parse("everything.json", include_str!("../malformed/everything.json"));
     let mut scenarios: Vec<Scenario> =
         example_scenarios().into_iter().map(|(_, scenario)| scenario).collect();
     scenarios.push(everything.expect("it is valid"));

@@ -164,7 +164,7 @@ fn everything_in_the_schema_has_a_description() {
 fn the_schema_and_the_reader_accept_the_same_scenarios() {
     let schema = schema();
     let everything =
-        Scenario::parse("everything.json", include_str!("../../malformed/everything.json")).unwrap();
+        Scenario::parse("everything.json", include_str!("../malformed/everything.json")).unwrap();
     let written: Value = serde_json::from_str(&everything.to_json()).unwrap();
     let with_steps = |steps: Value| json!({ "name": "x", "nodes": 5, "steps": steps });
 

@@ -22,7 +22,7 @@ const PARTS: &[Part] = &[
         modules: "busy_waits servers::driving",
         paths: "engines/kernel/ engines/native/ engines/trap/ src/ tests/library/servers/",
     },
-    Part { modules: "scenario_files", paths: "crates/scenario/ scenarios/ tests/malformed/" },
+    Part { modules: "scenario_files", paths: "crates/scenario/ scenarios/ tests/it/malformed/" },
     Part {
         modules: "inspecting machines pasting replaying servers::keeping servers::timed text_machine",
         paths: "src/ crates/campaign/ crates/debug/ crates/failure/ tests/library/",

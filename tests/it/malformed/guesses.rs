@@ -28,7 +28,8 @@ const THREE: &str = r#""nodes": 3"#;
 
 #[test]
 fn every_step_of_the_tutorial_has_an_effect() {
-    let (_, rest) = include_str!("../../docs/tutorial.md").split_once("```jsonc").expect("it has a scenario");
+    let (_, rest) =
+        include_str!("../../../docs/tutorial.md").split_once("```jsonc").expect("it has a scenario");
     let (text, _) = rest.split_once("```").expect("the block ends");
     let tour = Scenario { check_steps: true, ..Scenario::parse("tour.jsonc", text).expect("it is valid") };
     for seed in 0..3 {

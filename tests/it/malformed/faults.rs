@@ -1,6 +1,6 @@
 //! Invalid steps about configurations, links and disks.
 
-use crate::refused::{field_refused, steps_refused};
+use super::refused::{field_refused, steps_refused};
 
 #[test]
 fn invalid_configuration_changes_are_refused() {

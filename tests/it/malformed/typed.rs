@@ -9,7 +9,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/malformed/typed")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/malformed/typed")
 }
 
 /// Returns the name and the text of each file.

@@ -1,6 +1,6 @@
 //! Invalid options, configurations, initial disks and clocks.
 
-use crate::refused::field_refused;
+use super::refused::field_refused;
 use seaworthy::scenario::Scenario;
 
 #[track_caller]

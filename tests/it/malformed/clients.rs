@@ -1,6 +1,6 @@
 //! Invalid workloads, client calls and client targets.
 
-use crate::refused::{field_refused, refused, steps_refused};
+use super::refused::{field_refused, refused, steps_refused};
 use seaworthy::scenario::Scenario;
 
 /// Asserts that a scenario with two clients and these steps is refused, with one error at the mark.
