@@ -3,6 +3,7 @@
 //! Each sort of the standard library, also the one in `collect` for a `BTreeSet`, adds about 10 KB of machine
 //! code, which every build optimises. These functions share one sort, which this crate compiles.
 
+use crate::small_map::{SmallMap, SmallSet};
 use core::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,6 +37,21 @@ pub fn map_of<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> BTreeMap<
     map
 }
 
+/// Returns the set of these items in time n log n, for a set of any size that does not change later.
+pub fn sorted_set<T: Ord>(items: impl IntoIterator<Item = T>) -> SmallSet<T> {
+    let mut items = Vec::from_iter(items);
+    sort(&mut items);
+    SmallSet::from_iter(items)
+}
+
+/// Returns the map of these entries in time n log n, for a map of any size whose keys do not change later.
+/// Of two entries with the same key, the later one stays.
+pub fn sorted_map<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> SmallMap<K, V> {
+    let mut entries = Vec::from_iter(entries);
+    sort_by(&mut entries, |(one, _), (other, _)| one.cmp(other));
+    SmallMap::from_iter(entries)
+}
+
 /// Returns the swaps that sort `len` items, which `compare` knows by their indexes.
 #[inline(never)]
 fn swaps(len: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
@@ -60,6 +76,14 @@ fn swaps(len: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<(usize, 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sorted_maps_and_sets_have_the_contents_of_trees() {
+        let entries = [(3, 'a'), (1, 'b'), (3, 'c'), (2, 'd'), (1, 'e')];
+        assert!(sorted_map(entries).into_iter().eq(map_of(entries)));
+        let keys = entries.map(|(key, _)| key);
+        assert!(sorted_set(keys).into_iter().eq(set_of(keys)));
+    }
 
     #[test]
     fn every_short_list_is_sorted_as_by_the_standard_library() {

@@ -1,11 +1,13 @@
 //! Messages that wait at their sender, because the bandwidth of their link is limited.
 
 use super::Network;
+use crate::order;
+use crate::small_map::{SmallMap, SmallSet};
 use crate::{MessageId, ProcessId, Span, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// The latest messages of each limited link, with the time at which their last byte enters it.
-pub(super) type SendQueues = BTreeMap<(ProcessId, ProcessId), VecDeque<(MessageId, VirtualTime)>>;
+pub(super) type SendQueues = SmallMap<(ProcessId, ProcessId), VecDeque<(MessageId, VirtualTime)>>;
 
 impl Network {
     /// Queues a message behind the others of its link. Returns the delay that the bandwidth adds.
@@ -15,7 +17,7 @@ impl Network {
         let enters_at = link.busy_until.max(start).after(link.quality.bandwidth.time_for(bytes));
         link.busy_until = enters_at;
 
-        let queue = self.send_queues.entry((id.from, id.to)).or_default();
+        let queue = self.send_queues.get_or_default((id.from, id.to));
         while queue.front().is_some_and(|(_, at)| *at <= now) {
             queue.pop_front();
         }
@@ -32,9 +34,10 @@ impl Network {
     }
 
     /// Returns the messages of a process that have not entered their links in full.
-    pub(crate) fn unsent(&self, from: ProcessId, now: VirtualTime) -> BTreeSet<MessageId> {
+    pub(crate) fn unsent(&self, from: ProcessId, now: VirtualTime) -> SmallSet<MessageId> {
         let queues = self.send_queues.range((from, ProcessId(0))..=(from, ProcessId(u16::MAX)));
-        queues.flat_map(|(_, queue)| queue).filter(|(_, at)| *at > now).map(|(id, _)| *id).collect()
+        let unsent = queues.flat_map(|(_, queue)| queue).filter(|(_, at)| *at > now);
+        order::sorted_set(unsent.map(|(id, _)| *id))
     }
 
     /// Removes the matching messages from the queues, so that new ones wait only for the others.

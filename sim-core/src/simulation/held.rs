@@ -82,7 +82,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             _ => None,
         };
         let mut notifications: Vec<_> = self.queued().filter_map(notification).collect();
-        notifications.sort_unstable_by_key(|(write, ..)| *write);
+        crate::order::sort_by_key(&mut notifications, |(write, ..)| *write);
         notifications.hash(state);
     }
 

@@ -14,7 +14,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let network = &self.world.network;
         let arrivals = self.world.fifo_arrivals();
         let pinned = arrivals.keys().filter(|id| network.pins.may_cover(id));
-        let fixed = order::set_of(pinned.map(|id| (id.from, id.to)));
+        let fixed = order::sorted_set(pinned.map(|id| (id.from, id.to)));
         let is_free = |id: &MessageId| {
             !network.pins.may_cover(id)
                 && !fixed.contains(&(id.from, id.to))

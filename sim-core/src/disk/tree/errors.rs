@@ -4,7 +4,7 @@
 //! later gets it only if none has got it yet. [`Inode::ALL`] has the errors of all files, for `syncfs`.
 
 use super::Inode;
-use std::collections::BTreeMap;
+use crate::small_map::SmallMap;
 
 /// The failures of one inode that an open description need not report any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -22,12 +22,12 @@ struct Failures {
 
 /// The failed syncs since the machine has started.
 #[derive(Clone, Debug, Default, Hash)]
-pub(crate) struct SyncErrors(BTreeMap<Inode, Failures>);
+pub(crate) struct SyncErrors(SmallMap<Inode, Failures>);
 
 impl SyncErrors {
     /// Notes a failure for an inode. It `is_reported` if it ends a sync of this very inode.
     pub(super) fn record(&mut self, inode: Inode, is_reported: bool) {
-        let failures = self.0.entry(inode).or_default();
+        let failures = self.0.get_or_default(inode);
         failures.count += 1;
         failures.is_unreported = !is_reported;
     }

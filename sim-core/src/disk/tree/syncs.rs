@@ -12,6 +12,7 @@ use super::{Change, Coverage, Entry, Inode, PendingChange, Scope, Tree};
 use crate::VirtualTime;
 use crate::disk::{SyncOutcome, Unsynced};
 use crate::order::set_of;
+use crate::small_map::SmallSet;
 use core::ops::Range;
 use std::collections::BTreeSet;
 
@@ -103,7 +104,7 @@ impl Tree {
             return;
         }
 
-        let mut borders = set_of([pages.start, pages.end]);
+        let mut borders = SmallSet::from([pages.start, pages.end]);
         for mut one in core::mem::take(&mut self.pending).into_iter().rev() {
             match &mut one.change {
                 _ if one.inode != coverage.scope.inode || one.number >= number || one.landed.is_some() => {}

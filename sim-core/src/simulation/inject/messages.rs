@@ -137,7 +137,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
 
     pub(super) fn hold_pending(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let found = self.find_messages(&[Stage::InFlight], &matches);
-        let links = order::set_of(found.iter().map(|(id, _)| (id.from, id.to)));
+        let links = order::sorted_set(found.iter().map(|(id, _)| (id.from, id.to)));
         for (from, to) in links {
             self.capture(from, to, &matches);
         }
@@ -217,8 +217,8 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn deliver_all(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let mut held = self.find_messages(&[Stage::Held], matches);
         order::sort_by_key(&mut held, |(id, slot)| (age(&self.world.slab, *slot), *id));
-        let slots = order::set_of(held.iter().map(|(_, slot)| *slot));
-        let links = order::set_of(held.iter().map(|(id, _)| (id.from, id.to)));
+        let slots = order::sorted_set(held.iter().map(|(_, slot)| *slot));
+        let links = order::sorted_set(held.iter().map(|(id, _)| (id.from, id.to)));
         for (from, to) in links {
             self.world.network.link_mut(from, to).waiting.retain(|slot| !slots.contains(slot));
         }
@@ -232,7 +232,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn duplicate_pending(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let pending = self.find_messages(&[Stage::InFlight, Stage::Held], |_| true);
         // Forget the copy counters of messages that are no longer pending.
-        let names = order::set_of(pending.iter().map(|(id, _)| id.original()));
+        let names = order::sorted_set(pending.iter().map(|(id, _)| id.original()));
         self.world.network.copies.retain(|id, _| names.contains(id));
 
         for (id, slot) in pending.into_iter().filter(|(id, _)| matches(id)) {
@@ -257,10 +257,11 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(super) fn shuffle(&mut self, matches: impl Fn(&MessageId) -> bool) {
         let network = &self.world.network;
         let is_loose = |id: &MessageId| matches(id) && !network.link(id.from, id.to).quality.fifo;
-        let in_flight =
-            order::set_of(self.find_messages(&[Stage::InFlight], is_loose).into_iter().map(|(_, slot)| slot));
+        let in_flight = order::sorted_set(
+            self.find_messages(&[Stage::InFlight], is_loose).into_iter().map(|(_, slot)| slot),
+        );
         let held =
-            order::set_of(self.find_messages(&[Stage::Held], is_loose).into_iter().map(|(_, slot)| slot));
+            order::sorted_set(self.find_messages(&[Stage::Held], is_loose).into_iter().map(|(_, slot)| slot));
 
         let mut arrivals: Vec<Key> = self
             .world
