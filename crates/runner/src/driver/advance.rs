@@ -61,7 +61,7 @@ impl Driver<'_> {
 
         let mut seen = self.sim.observer().judge.cluster().version();
         let timed = reads_clock_or_traffic(predicate);
-        let has_stopped = self.run_evaluating(deadline, |evaluator| {
+        let has_stopped = self.run_evaluating(deadline, &mut |evaluator| {
             let version = evaluator.sim.observer().judge.cluster().version();
             let changed = core::mem::replace(&mut seen, version) != version;
             (changed || timed) && is_over(evaluator)
@@ -94,14 +94,14 @@ impl Driver<'_> {
         until: VirtualTime,
         mut stop: impl FnMut(&Cluster<'_>) -> bool,
     ) -> Result<bool, Halt> {
-        self.run_evaluating(until, |evaluator| stop(evaluator.sim))
+        self.run_evaluating(until, &mut |evaluator| stop(evaluator.sim))
     }
 
     /// Like [`run_to`](Self::run_to), but `stop` can also evaluate predicates.
     fn run_evaluating(
         &mut self,
         until: VirtualTime,
-        stop: impl FnMut(&Evaluator<'_>) -> bool,
+        stop: &mut dyn FnMut(&Evaluator<'_>) -> bool,
     ) -> Result<bool, Halt> {
         self.waive_for_hidden_jumps(until);
         let stopped = self.run_events(until, stop)?;
@@ -124,11 +124,11 @@ impl Driver<'_> {
         let deadline = began.after(within);
 
         loop {
-            let has_event = self.run_events(deadline, |_| true)?;
+            let has_event = self.run_events(deadline, &mut |_| true)?;
             *passed = if has_event { self.sim.now().since(began).max(SLEEP_MIN) } else { within };
 
             if !must_halt(&self.sim, self.limits, &self.scenario) {
-                self.run_events(began.after(*passed), |_| false)?;
+                self.run_events(began.after(*passed), &mut |_| false)?;
             }
             if must_halt(&self.sim, self.limits, &self.scenario)
                 || stop(&self.evaluator())
@@ -146,7 +146,7 @@ impl Driver<'_> {
     fn run_events(
         &mut self,
         until: VirtualTime,
-        mut stop: impl FnMut(&Evaluator<'_>) -> bool,
+        stop: &mut dyn FnMut(&Evaluator<'_>) -> bool,
     ) -> Result<bool, Halt> {
         let limits = self.limits;
         let is_watched = watcher::is_watched();

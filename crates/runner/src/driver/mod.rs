@@ -270,13 +270,18 @@ impl<'s> Driver<'s> {
     /// Their key is the verb and the subject, so the step's other fields do not count. Pass values, not a
     /// struct of the file format: the names of its fields would become a part of the key.
     pub(crate) fn draws(&mut self, step: &Step, subject: &impl serde::Serialize) -> RandomStream {
-        self.draws_for(&BTreeMap::from([(step.verb(), subject)]))
+        let subject = serde_json::to_string(subject).expect("a subject can be written as JSON");
+        self.draws_for_json(&format!(r#"{{"{}":{subject}}}"#, step.verb()))
     }
 
     /// Returns the random draws for a key, such as `"drill"`. They depend on the seed, the key and the number
     /// of earlier draws for it, so they stay the same when a step with another key is removed.
     pub fn draws_for(&mut self, key: &impl serde::Serialize) -> RandomStream {
-        let which = hash_of(&serde_json::to_string(key).expect("a key can be written as JSON"));
+        self.draws_for_json(&serde_json::to_string(key).expect("a key can be written as JSON"))
+    }
+
+    fn draws_for_json(&mut self, key: &str) -> RandomStream {
+        let which = hash_of(key);
         let times = self.drawn.get_or_default(which);
         *times += 1;
         RandomStream::new(self.seed ^ times.rotate_left(32), "steps", which)

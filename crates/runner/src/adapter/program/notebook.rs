@@ -10,7 +10,7 @@ use seaworthy_scenario::FileSite;
 use sim_core::program::{FileOperation, PlannedStall, Stalls};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Makes a run a second time, and shows it to no observer. It first lets the caller prepare the run state.
@@ -33,17 +33,17 @@ pub struct Notebook {
     /// Whether the program may encode its commands, so that its calls say nothing about its logs.
     pub has_opaque_entries: bool,
     /// What was excused or left out. The first sentence about each warning stays.
-    pub(crate) warnings: BTreeMap<ServerWarning, RunWarning>,
+    pub(crate) warnings: SmallMap<ServerWarning, RunWarning>,
     /// The system calls that have failed as on a Linux that lacks them.
     pub unsupported_calls: BTreeSet<String>,
     /// The files and directories whose unsynced changes a limit has made durable.
-    pub(crate) written_back: BTreeSet<String>,
+    pub(crate) written_back: SmallSet<String>,
     /// The system calls of native programs.
     pub system_calls: CallLog,
     /// Their binaries.
     pub files: LoadedFiles,
     /// The nanoseconds by which the time of day on each server is off.
-    pub wall_clock_errors: BTreeMap<ProcessId, i64>,
+    pub wall_clock_errors: SmallMap<ProcessId, i64>,
     /// Repeats this run, if its programs run on the real processor.
     pub repeater: Option<Repeater>,
     /// The messages with which programs have died. Any other panic in their processes is a bug of ours.
@@ -126,7 +126,7 @@ impl Notebook {
     pub fn warn(&mut self, warning: RunWarning) {
         let key = warning.server.clone().expect("each warning about a program has a type");
         if self.warnings.keys().filter(|other| other.kind == key.kind).count() < WARNINGS_MAX {
-            self.warnings.entry(key).or_insert(warning);
+            self.warnings.get_or_insert(key, warning);
         }
     }
 

@@ -13,10 +13,10 @@ use crate::observers::{all_nodes, state_of};
 use seaworthy_kv::Key;
 use seaworthy_record::record::{Bytes, Directive};
 use seaworthy_record::violation::Property;
+use sim_core::order::sorted_map;
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
 use sim_core::{Digest, Fault, FileId, ProcessId};
-use std::collections::BTreeMap;
 
 type DiskImage = SmallMap<FileId, Vec<u8>>;
 
@@ -233,8 +233,7 @@ impl Driver<'_> {
     /// Returns the keys in the snapshot on a disk, under the names that calls use.
     fn values_on(&self, disk: &Durable) -> Vec<(String, Bytes)> {
         let machine = disk.snapshot.as_deref().and_then(machine_in).unwrap_or_default();
-        let mut names = BTreeMap::new();
-        names.extend(self.memory.keys.iter().map(|(name, key)| (*key, name.as_str())));
+        let names = sorted_map(self.memory.keys.iter().map(|(name, key)| (*key, name.as_str())));
         let workload_keys = self.scenario.workload.as_ref().map_or(0, |workload| workload.keys);
         let name = |key: Key| match names.get(&key) {
             Some(name) => Some(name.to_string()),

@@ -60,7 +60,7 @@ struct RecentSearch {
 #[derive(Default)]
 pub(crate) struct Memo {
     logs: Cell<SmallMap<ProcessId, LogIndex>>,
-    recent: Cell<BTreeMap<Hash64, RecentSearch>>,
+    recent: Cell<SmallMap<Hash64, RecentSearch>>,
     busy: Cell<Option<ProcessId>>,
 }
 

@@ -2,8 +2,8 @@
 
 use seaworthy_record::record::MessageFacts;
 use seaworthy_scenario::{Always, Assert, If, MessageBytes, Messages, Predicate, Step, Until};
+use sim_core::small_map::SmallMap;
 use sim_core::{MessageId, ProcessId, Traffic};
-use std::collections::BTreeMap;
 
 /// The key by which messages are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,7 +16,7 @@ pub(crate) struct MessageGroup {
 
 /// The traffic of each group of messages.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LinkTraffic(BTreeMap<MessageGroup, Traffic>);
+pub(crate) struct LinkTraffic(SmallMap<MessageGroup, Traffic>);
 
 impl LinkTraffic {
     /// Whether a predicate of these steps needs the counts.
@@ -40,7 +40,7 @@ impl LinkTraffic {
     pub(super) fn count(&mut self, id: &MessageId, facts: &MessageFacts, bytes: u32) {
         let has_entries = matches!(facts, MessageFacts::AppendEntries { entries: 1.., .. });
         let group = MessageGroup { from: id.from, to: id.to, kind: id.kind, has_entries };
-        let traffic = self.0.entry(group).or_default();
+        let traffic = self.0.get_or_default(group);
         traffic.messages += 1;
         traffic.bytes += u64::from(bytes);
     }

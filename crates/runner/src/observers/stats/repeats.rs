@@ -4,8 +4,9 @@
 //! nodes have one fixed timeout: otherwise the next timeout may be a lucky one.
 
 use seaworthy_record::record::MessageFacts;
+use sim_core::small_map::SmallMap;
 use sim_core::{Digest, Encode, MessageId, ProcessId, Span, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Two intervals that differ by less are the same. Clocks round to nanoseconds.
 const ROUNDING: Span = Span::from_nanos(10);
@@ -18,9 +19,9 @@ pub(crate) struct Repeats {
     has_timeout_range: bool,
     seen: BTreeSet<u64>,
     /// When each node has last begun to campaign.
-    campaigns: BTreeMap<ProcessId, VirtualTime>,
+    campaigns: SmallMap<ProcessId, VirtualTime>,
     /// When each node has last voted for another one, which may have restarted its timer.
-    votes: BTreeMap<ProcessId, VirtualTime>,
+    votes: SmallMap<ProcessId, VirtualTime>,
     /// The timeout that the last campaigns have shown.
     interval: Option<Span>,
     /// The time of the last news.
@@ -36,8 +37,8 @@ impl Repeats {
             nodes,
             has_timeout_range,
             seen,
-            campaigns: BTreeMap::new(),
-            votes: BTreeMap::new(),
+            campaigns: SmallMap::new(),
+            votes: SmallMap::new(),
             interval: None,
             since: now,
             messages: 0,

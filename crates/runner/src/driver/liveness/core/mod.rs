@@ -13,8 +13,9 @@
 
 use seaworthy_record::record::Members;
 use seaworthy_scenario::Connectivity;
+use sim_core::order::sorted_set;
+use sim_core::small_map::SmallSet;
 use sim_core::{ProcessId, RandomStream};
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Why all nodes are healed instead of a quorum.
@@ -80,7 +81,7 @@ pub struct Core {
     /// The nodes, in ascending order.
     pub(crate) nodes: Vec<ProcessId>,
     /// The links that work. All others between nodes are cut.
-    pub(super) links: BTreeSet<(ProcessId, ProcessId)>,
+    pub(super) links: SmallSet<(ProcessId, ProcessId)>,
     /// The shape of its links, never `any`.
     pub(crate) connectivity: Connectivity,
     /// Why the core is not the requested one, if it is not.
@@ -305,7 +306,7 @@ impl Survey {
 impl Core {
     pub(super) fn full(nodes: Vec<ProcessId>) -> Self {
         let pairs = nodes.iter().flat_map(|from| nodes.iter().map(move |to| (*from, *to)));
-        let links = pairs.filter(|(from, to)| from != to).collect();
+        let links = sorted_set(pairs.filter(|(from, to)| from != to));
         Self { nodes, links, connectivity: Connectivity::Full, instead: None, killed: Vec::new() }
     }
 

@@ -8,6 +8,7 @@
 use crate::adapter::program::{Allowance, Bucket, Flood, Progress};
 use seaworthy_record::record::{ClientNote, Note, ProgramNote, Record};
 use seaworthy_record::violation::Hindrance;
+use sim_core::small_map::SmallMap;
 use sim_core::{Interest, MessageId, ProcessId, RecordKind, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -28,9 +29,9 @@ pub(crate) struct MessageMeter {
     nodes: u16,
     allowance: Allowance,
     calls: u64,
-    pairs: BTreeMap<[ProcessId; 2], Pair>,
+    pairs: SmallMap<[ProcessId; 2], Pair>,
     /// For each process: when the last message arrived, and the length of its chain.
-    arrivals: BTreeMap<ProcessId, (VirtualTime, u64)>,
+    arrivals: SmallMap<ProcessId, (VirtualTime, u64)>,
     /// The length of the chain of each answer that is on its way.
     chains: BTreeMap<MessageId, u64>,
     pub(crate) flood: Option<Flood>,
@@ -50,8 +51,8 @@ impl MessageMeter {
             nodes,
             allowance,
             calls: 0,
-            pairs: BTreeMap::new(),
-            arrivals: BTreeMap::new(),
+            pairs: SmallMap::new(),
+            arrivals: SmallMap::new(),
             chains: BTreeMap::new(),
             flood: None,
         }
@@ -84,7 +85,7 @@ impl MessageMeter {
         }
 
         let progress = Progress { now, calls: self.calls };
-        let pair = self.pairs.entry(ends(id)).or_default();
+        let pair = self.pairs.get_or_default(ends(id));
         let chain = match self.arrivals.get(&id.from) {
             Some((arrived, chain)) if *arrived == now => chain + 1,
             _ => 1,
