@@ -2,6 +2,7 @@
 //! commands.
 
 use crate::{Applied, Command, Effect, Key, Machine, Operation, Response, SessionId, Value};
+use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;
 
 /// What the keys and the sessions must be after some commands.
@@ -9,7 +10,7 @@ use std::collections::BTreeMap;
 pub struct Model {
     sessions_max: usize,
     values: BTreeMap<Key, Vec<u8>>,
-    sessions: BTreeMap<SessionId, ModelSession>,
+    sessions: SmallMap<SessionId, ModelSession>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

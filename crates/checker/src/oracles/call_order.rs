@@ -11,7 +11,7 @@
 use seaworthy_record::record::{Action, Call, Hash64, Outcome, Return};
 use seaworthy_record::violation::Facts;
 use sim_core::small_map::SmallMap;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// A call that was made.
 #[derive(Clone, Debug, Hash)]
@@ -35,7 +35,7 @@ pub(super) struct CallOrder {
     /// By client: its open call.
     open: SmallMap<u64, RecordedCall>,
     /// The first call that has returned with each position.
-    returned: BTreeMap<Position, RecordedCall>,
+    returned: SmallMap<Position, RecordedCall>,
     /// The commands that were sent and have not taken effect.
     unapplied: BTreeSet<Hash64>,
     refused: Vec<RecordedCall>,
@@ -76,7 +76,7 @@ impl CallOrder {
             Outcome::Answer { commands, .. } => {
                 let position = (commands, !made.is_command);
                 self.conflict = self.conflict.take().or_else(|| self.conflict_of(&made, position));
-                self.returned.entry(position).or_insert(made);
+                self.returned.get_or_insert(position, made);
                 self.answers += 1;
             }
             Outcome::Unknown => {}

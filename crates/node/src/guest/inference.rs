@@ -11,7 +11,7 @@ use crate::{
     LogIndex, LogWrite, MessageFacts, NodeId, Report, Role, Snapshot, Start, Term, Write,
 };
 use seaworthy_record::inference::{Evidence, Inferred, Known, LogSource, ProcessId, Rules};
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
 /// What the host knows about a guest.
@@ -21,7 +21,7 @@ pub(super) struct Inference {
     pub(super) commit: LogIndex,
     pub(super) writes: Writes,
     /// The entries that the node has reported, and not written yet.
-    pub(super) unwritten: BTreeMap<LogIndex, Entry>,
+    pub(super) unwritten: SmallMap<LogIndex, Entry>,
     contract: Contract,
     role: (Role, Term),
     configuration: Option<(LogIndex, Arc<Configuration>)>,
@@ -53,7 +53,7 @@ impl Inference {
             commit: writes.snapshot_index(),
             contract: Contract::new(start, nodes, writes.snapshot_index()),
             writes,
-            unwritten: BTreeMap::new(),
+            unwritten: SmallMap::new(),
             role: (Role::Follower, start.durable.hard.term),
             configuration: None,
             initial_members: if is_initial_member {

@@ -8,7 +8,7 @@
 use crate::oracles::Check;
 use seaworthy_record::record::{Bytes, StreamEntry};
 use seaworthy_record::violation::{Facts, Sighting};
-use sim_core::order::{map_of, set_of};
+use sim_core::order::{sorted_map, sorted_set};
 use std::collections::BTreeMap;
 
 /// The appends of each value.
@@ -44,7 +44,7 @@ impl Appends {
 
     /// Returns whether these values of a log lack an acknowledged append.
     pub(super) fn is_any_missing(&self, values: &[Option<Bytes>]) -> bool {
-        let found = set_of(values.iter().flatten());
+        let found = sorted_set(values.iter().flatten());
         self.by_value.iter().any(|(value, append)| append.acknowledged.is_some() && !found.contains(value))
     }
 
@@ -59,7 +59,7 @@ impl Appends {
         let due =
             if self.is_unsettled { placed.iter().filter_map(began).max().unwrap_or(0) } else { read.record };
 
-        let positions = map_of(placed);
+        let positions = sorted_map(placed);
         let missing = self.by_value.iter().filter(|(value, _)| !positions.contains_key(value));
         let acknowledged = missing.filter_map(|(_, append)| append.acknowledged.as_ref());
         let first = acknowledged.filter(|(record, _)| *record < due).min_by_key(|(record, _)| *record);

@@ -10,8 +10,8 @@ use super::reads::{Evidence, Flaw, Misread};
 use super::{Access, Kind, Store, state_text};
 use seaworthy_record::record::{Bytes, Pair};
 use seaworthy_record::violation::{Anomaly, Facts, Sighting};
-use sim_core::order::set_of;
-use sim_core::small_map::SmallMap;
+use sim_core::order::{set_of, sorted_set};
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::collections::BTreeSet;
 
 /// What the other checks know about the run.
@@ -181,7 +181,7 @@ impl<'a> Diagnosis<'a> {
         }
 
         let at_end = misreads.iter().filter(|misread| self.final_reads.contains(&misread.reader));
-        let final_states = set_of(at_end.map(|misread| misread.found));
+        let final_states = sorted_set(at_end.map(|misread| misread.found));
         for misread in &misreads {
             let anomaly = self.anomaly_of(misread, &final_states);
             if !self.conflicts.contains_key(&anomaly) {
@@ -191,7 +191,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// Names a wrong read. `final_states` are the wrong states in which the admin client found keys.
-    fn anomaly_of(&self, misread: &Misread<'_>, final_states: &BTreeSet<&Pair>) -> Anomaly {
+    fn anomaly_of(&self, misread: &Misread<'_>, final_states: &SmallSet<&Pair>) -> Anomaly {
         let reader = self.access(misread.reader);
         let missed = match misread.flaw {
             _ if reader.kind == Kind::Permission => return Anomaly::WrongPermission,

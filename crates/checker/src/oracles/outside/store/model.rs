@@ -7,7 +7,8 @@
 use super::{Access, Kind, Store, change_text};
 use seaworthy_record::record::{Bytes, Pair};
 use seaworthy_record::violation::Sighting;
-use sim_core::order::{map_of, set_of, sort};
+use sim_core::order::{set_of, sort, sorted_set};
+use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;
 
 /// The lowest and the highest rank that an access can have.
@@ -104,7 +105,7 @@ pub(super) struct Model {
     /// In the order of their beginnings.
     pub(super) operations: Vec<Operation>,
     /// The keys that are checked, each with the operations that read or write it.
-    pub(super) keys: BTreeMap<Bytes, Vec<usize>>,
+    pub(super) keys: SmallMap<Bytes, Vec<usize>>,
     writers: BTreeMap<Pair, Vec<usize>>,
 }
 
@@ -118,7 +119,7 @@ impl Model {
             }
         }
 
-        let keys = map_of(keys.into_iter().map(|key| (key.clone(), Vec::new())));
+        let keys = keys.into_iter().map(|key| (key.clone(), Vec::new())).collect();
         let mut model = Self { operations: Vec::new(), keys, writers: BTreeMap::new() };
         for access in store.accesses.values() {
             model.add(access.clone(), has_stale_reads);
@@ -143,7 +144,7 @@ impl Model {
         }
 
         if let Some(prefix) = &access.prefix {
-            let listed = set_of(access.keys().cloned());
+            let listed = sorted_set(access.keys().cloned());
             let from_prefix = self.keys.range(prefix.clone()..).map(|(key, _)| key);
             let covered = from_prefix.take_while(|key| key.0.starts_with(&prefix.0));
             access.reads.extend(covered.filter(|key| !listed.contains(*key)).map(|key| (key.clone(), None)));
@@ -151,7 +152,7 @@ impl Model {
 
         let index = self.operations.len();
         for key in set_of(access.keys()) {
-            self.keys.entry(key.clone()).or_default().push(index);
+            self.keys.get_or_default(key.clone()).push(index);
         }
         for write in &access.writes {
             self.writers.entry(write.clone()).or_default().push(index);

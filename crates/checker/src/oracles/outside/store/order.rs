@@ -10,8 +10,9 @@ use crate::linear::{self, BUDGET_DEFAULT, Verdict};
 use crate::oracles::linearizability::{describe, maybe, value};
 use seaworthy_record::history::{self, History};
 use seaworthy_record::record::{Bytes, Pair};
-use sim_core::order::{map_of, set_of, sort_by_key};
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::order::{map_of, set_of, sort_by_key, sorted_map};
+use sim_core::small_map::SmallMap;
+use std::collections::BTreeSet;
 
 /// The most steps of a search that only explains a violation.
 const EXPLANATION_BUDGET: u64 = 200_000;
@@ -130,7 +131,7 @@ impl<'a> Selection<'a> {
         sort_by_key(&mut operations, |index| (self.model.operations[*index].start, *index));
         operations.dedup();
 
-        let key_numbers = map_of(keys.iter().copied().zip(0..));
+        let key_numbers = SmallMap::from_iter(keys.iter().copied().zip(0..));
         let mut pairs = Vec::from_iter(keys.iter().map(|key| ((*key).clone(), None)));
         let mut numbers = map_of(pairs.iter().cloned().zip(0..));
         let mut number = |pair: &Pair| {
@@ -204,7 +205,7 @@ impl<'a> Selection<'a> {
 
     /// Checks the plain calls to a key without their revisions, unless other operations write that key.
     fn check_calls(&self, key: &Bytes, budget: u64) -> Option<Decision> {
-        let mut moments = BTreeMap::new();
+        let mut moments = Vec::new();
         for &index in &self.model.keys[key] {
             let access = &self.model.operations[index].access;
             if !access.writes.is_empty() || (self.is_read[index] && access.client.is_some()) {
@@ -214,7 +215,7 @@ impl<'a> Selection<'a> {
         }
 
         let mut history = History::default();
-        for (stamp, index) in moments {
+        for (stamp, index) in sorted_map(moments) {
             let access = &self.model.operations[index].access;
             let (action, outcome) = plain_call(access, self.is_read[index]);
             history.number_next(stamp.number);

@@ -11,7 +11,7 @@
 //!   a stubborn set (Valmari 1990): all others can as well come later.
 
 use super::model::Ranks;
-use sim_core::order::set_of;
+use sim_core::order::{set_of, sort_by_key};
 use std::collections::BTreeSet;
 
 /// The most work of a search, besides [`WORK_PER_STEP`]. To place a step is one unit.
@@ -283,7 +283,7 @@ impl<'a> Search<'a> {
             let awaited = blocked.iter().filter_map(|step| self.awaited(*step, candidates.deadline));
             blocked.extend(Vec::from_iter(awaited));
         }
-        enabled.sort_by_key(|step| (self.missing(*step).count(), steps[*step].end));
+        sort_by_key(&mut enabled, |step| (self.missing(*step).count(), steps[*step].end));
         (enabled, blocked)
     }
 

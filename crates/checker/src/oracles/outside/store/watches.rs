@@ -9,7 +9,8 @@ use super::{Store, change_text, state_text};
 use crate::oracles::Check;
 use seaworthy_record::record::{Bytes, Pair, Stream, StreamEntry};
 use seaworthy_record::violation::{Facts, Sighting};
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::{sort_by_key, sorted_set};
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +33,7 @@ pub(super) struct Event {
 }
 
 /// The changes that any watch has delivered, by revision.
-type Changes<'a> = BTreeMap<u64, BTreeMap<&'a Pair, Sighting>>;
+type Changes<'a> = SmallMap<u64, SmallMap<&'a Pair, Sighting>>;
 
 /// The states of the keys according to one watch.
 struct Replica<'a> {
@@ -107,7 +108,7 @@ impl Store {
         let mut copies: BTreeMap<&Pair, Vec<Sighting>> = BTreeMap::new();
         for feed in self.feeds.values() {
             for event in feed.events.iter().filter(|event| is_checked(&event.change.0)) {
-                let known = changes.entry(event.position).or_default();
+                let known = changes.get_or_default(event.position);
                 if known.contains_key(&event.change) {
                     continue;
                 }
@@ -159,7 +160,7 @@ impl<'a> Replica<'a> {
 
     /// Checks that it has what the other watches have delivered.
     fn check_changes(&self, changes: &Changes<'_>) -> Check {
-        let own = set_of(self.feed.events.iter().map(|event| (event.position, &event.change)));
+        let own = sorted_set(self.feed.events.iter().map(|event| (event.position, &event.change)));
         for (&position, known) in changes.range(self.start.position + 1..=self.end) {
             if let Some((_, skipped)) = known.iter().find(|(change, _)| !own.contains(&(position, **change)))
             {

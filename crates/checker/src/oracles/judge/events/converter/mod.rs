@@ -23,10 +23,12 @@ use seaworthy_record::events::{Event, FoundOnDisk, Header, What, coverage, inert
 use seaworthy_record::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use seaworthy_record::raft::EventKind;
 use seaworthy_record::record::{MessageFacts, Note, Record, SnapshotFacts};
+use sim_core::order::map_of;
+use sim_core::small_map::SmallSet;
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 /// Converts events into records, and shows them to the judge and to `watcher`.
@@ -40,7 +42,7 @@ pub(crate) struct Converter<O> {
     /// The hashes of logs, as they were first seen.
     prefixes: Prefixes,
     /// The ends of the last snapshots and compactions. A node may still install one of them.
-    ends: BTreeSet<(u64, u64)>,
+    ends: SmallSet<(u64, u64)>,
     /// The number of hashes above which those that no log can need are forgotten.
     prefixes_max: usize,
     trackers: Vec<NodeTracker>,
@@ -130,7 +132,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
             watcher,
             mail: MessageMatcher::default(),
             prefixes: Prefixes::new(),
-            ends: BTreeSet::new(),
+            ends: SmallSet::new(),
             prefixes_max: PREFIXES_MAX,
             trackers: vec![NodeTracker::default(); header.nodes.len()],
             digest: Digest::new(),
@@ -191,7 +193,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
     pub(crate) fn logs(&self) -> BTreeMap<ProcessId, LogState> {
         let nodes = ProcessId::all(self.header.count()).filter(|node| self.knows_disk(*node));
         let log = |state: &NodeState| if state.up { state.log.clone() } else { state.durable.log.clone() };
-        nodes.map(|node| (node, log(self.node(node)))).collect()
+        map_of(nodes.map(|node| (node, log(self.node(node)))))
     }
 
     pub(crate) const fn judge(&self) -> &Judge {
