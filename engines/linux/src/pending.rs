@@ -15,9 +15,10 @@
 
 use sim_core::Span;
 use sim_core::disk::tree::{Change, Contents, Fate, Inode, Survival, Tree};
+use sim_core::order::{sorted_map, sorted_set};
 use sim_core::program::{FileAction, FileOperation, Safeguard, Unsynced, UnsyncedOperation};
-use sim_core::small_map::SmallMap;
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::small_map::{SmallMap, SmallSet};
+use std::collections::BTreeMap;
 
 /// The age by which ext4 has committed a change to its journal: the interval of 5 s, and time for the commit.
 const COMMIT_AGE: Span = Span::from_secs(6);
@@ -229,12 +230,12 @@ impl PendingOperations {
     }
 
     /// Returns the safeguards that would have prevented the losses of a crash, by operation number.
-    fn safeguards(&self, fates: &[Fate]) -> BTreeMap<u64, Safeguard> {
+    fn safeguards(&self, fates: &[Fate]) -> SmallMap<u64, Safeguard> {
         let damaged = fates.iter().filter(|fate| fate.survival != Survival::Kept);
-        let damaged = BTreeSet::from_iter(damaged.map(|fate| fate.operation));
+        let damaged = sorted_set(damaged.map(|fate| fate.operation));
         // For each file, the highest offset at which a later write has survived.
         let mut survivors: BTreeMap<Inode, u64> = BTreeMap::new();
-        let mut found = BTreeMap::new();
+        let mut found = Vec::new();
 
         for fate in fates.iter().rev() {
             let Some(pending) = self.by_number.get(&fate.operation) else { continue };
@@ -262,14 +263,14 @@ impl PendingOperations {
                 _ => {}
             }
         }
-        found
+        sorted_map(found)
     }
 }
 
 /// Returns the operations for the record of a crash. See [`UnsyncedOperation::LISTED_MAX`].
 pub(crate) fn listed(all: impl Iterator<Item = UnsyncedOperation>) -> Vec<UnsyncedOperation> {
     let mut listed = Vec::new();
-    let mut safeguards = BTreeSet::new();
+    let mut safeguards = SmallSet::new();
     for one in all {
         let has_new_safeguard = one.safeguard.is_some_and(|safeguard| safeguards.insert(safeguard));
         if listed.len() < UnsyncedOperation::LISTED_MAX || has_new_safeguard {

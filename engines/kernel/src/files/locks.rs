@@ -11,7 +11,6 @@ use crate::call::{OnSignal, Result, fail_if};
 use crate::descriptors::FileId;
 use crate::{Current, Kernel, State, TaskId};
 use sim_core::small_map::{SmallMap, SmallSet};
-use std::collections::{BTreeMap, BTreeSet};
 use syscalls::{Errno, Sysno};
 
 /// The end of a lock that covers all that a file will ever have.
@@ -69,9 +68,9 @@ impl Lock {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Locks {
     /// The locks on each file that has any.
-    held: BTreeMap<Identity, Vec<Lock>>,
+    held: SmallMap<Identity, Vec<Lock>>,
     /// The files with a lock that only a mapping keeps.
-    kept_by_mappings: BTreeSet<Identity>,
+    kept_by_mappings: SmallSet<Identity>,
     /// What each thread has last waited for. A signal may have ended that wait.
     wanted: SmallMap<TaskId, Lock>,
     /// Whether any thread has ever waited for a lock.

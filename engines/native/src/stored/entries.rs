@@ -3,7 +3,7 @@
 use seaworthy_kernel::{Inventory, RealKind, RealStatus};
 use seaworthy_record::record::Hash64;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use sim_core::order::sorted_set;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -111,7 +111,7 @@ pub(super) fn inventory(entries: &[Entry]) -> Inventory {
         inventory.statuses.insert(path.path(), status.as_ref().map(Status::to_real));
         inventory.hashes.extend(hash.map(|hash| (path.path(), hash.0)));
         if let Some(names) = names {
-            let sorted = BTreeSet::from_iter(names.iter().map(Name::bytes));
+            let sorted = sorted_set(names.iter().map(Name::bytes));
             inventory.listings.insert(path.path(), sorted.into_iter().map(Vec::from).collect());
         }
     }

@@ -33,9 +33,9 @@ use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness, all_nodes};
 use seaworthy_runner::{Cluster, Evaluator};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
+use sim_core::order::map_of;
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The kind of a cluster of servers.
@@ -275,7 +275,7 @@ impl ClusterKind for ThroughClients {
         let calls = cluster.clients.tallies.activity(&self.server.offer);
 
         let voters = cluster.layout.voters(&Vec::from_iter(all_nodes(sim))).len();
-        let mut voter_counts = BTreeMap::from_iter(self.server.offer.sizes.iter().map(|size| (*size, 0)));
+        let mut voter_counts = map_of(self.server.offer.sizes.iter().map(|size| (*size, 0)));
         voter_counts.insert(u16::try_from(voters).expect("a cluster has fewer nodes"), 1);
         Activity { quorum_checks: cluster.has_quorum_check.into(), voter_counts, ..calls }
     }
