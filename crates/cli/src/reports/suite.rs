@@ -3,11 +3,10 @@
 use crate::Failure;
 use crate::conclusion::Conclusion;
 use crate::conclusion::suite::{CheckedCapsule, Counts};
-use crate::reports::junit::{self, FailureText};
+use crate::reports::junit::{self, FailureText, TestCase};
 use crate::reports::{capsules, warnings};
 use crate::terminal::output::Output;
 use core::time::Duration;
-use quick_junit::TestCase;
 use seaworthy_failure::capsule::{Answer, Capsule, OtherFailure, Regression, Replayed, Standing};
 use seaworthy_failure::report::{self, Replay, Sentences};
 use seaworthy_failure::words::{counted, shown};

@@ -10,7 +10,6 @@ use crate::failures::{idle, seeds};
 use crate::reports::junit::{self, Properties};
 use crate::reports::play::{Play, announce, line_for_verdict, next_command, verdict_with_tools};
 use crate::reports::warnings;
-use crate::terminal::annotation::plain;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_campaign::{Accepted, IdleFinding, Sweep, Watch};
 use seaworthy_failure::fingerprint::Fingerprint;
@@ -97,7 +96,7 @@ impl ScenarioJob<'_> {
             // The name of a drawn scenario depends on its seed.
             let name = if file.is_none() && subject.capsule.is_none() { "seed" } else { &scenario.name };
             let suite = junit.add_properties(name, file, properties, &conclusion.warnings, watch.elapsed());
-            suite.add_property(("implementation", plain(report::node(scenario)).as_str()));
+            suite.add_property("implementation", report::node(scenario));
         }
         Ok(conclusion)
     }

@@ -7,7 +7,6 @@ use crate::conclusion::campaign::CampaignConclusion;
 use crate::conclusion::ranges;
 use crate::failures::kind::FailureKind;
 use crate::reports::junit::{FailureText, Package, Properties, Report};
-use crate::terminal::annotation::plain;
 use core::time::Duration;
 use seaworthy_campaign::IdleFinding;
 use seaworthy_failure::words::shown;
@@ -70,7 +69,7 @@ pub(in crate::reports) fn report(concluded: &CampaignConclusion<'_>) -> Report {
         ("mutation", campaign.mutation.clone()),
     ] {
         if let Some(value) = value {
-            suite.add_property((name, plain(&value).as_str()));
+            suite.add_property(name, &value);
         }
     }
 

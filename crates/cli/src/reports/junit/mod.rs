@@ -5,17 +5,17 @@
 //! the next.
 
 mod properties;
+mod xml;
 
 pub(crate) use properties::Properties;
+pub(crate) use xml::{TestCase, TestSuite};
 
 use crate::conclusion::{Conclusion, Warning};
 use crate::context::Context;
 use crate::reports::warnings::sentences;
-use crate::terminal::annotation::plain;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use core::time::Duration;
-use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use seaworthy_failure::capsule;
 use seaworthy_failure::report::Sentences;
 use seaworthy_record::text::time;
@@ -24,6 +24,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use xml::Element;
 
 /// The first part of the class names of a command. Jenkins shows it as a package.
 #[derive(Clone, Copy)]
@@ -145,26 +146,14 @@ impl Report {
         tests: Vec<TestCase>,
         time: Duration,
     ) -> &mut TestSuite {
-        let class = self.new_class(name);
-        let mut suite = TestSuite::new(&class);
-        if let Some(file) = file {
-            suite.extra.insert("file".into(), plain(&file.to_string_lossy()).into());
-        }
-
-        // Build servers add up the times of the tests, so the shares are whole milliseconds that add up
-        // exactly.
-        let mut millis = u64::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX);
-        let has_run = |test: &TestCase| !matches!(test.status, TestCaseStatus::Skipped { .. });
-        let mut sharing = tests.iter().filter(|test| has_run(test)).count() as u64;
-        suite.set_time(Duration::from_millis(millis));
-        for mut test in tests {
-            let share = if has_run(&test) { millis.div_ceil(sharing) } else { 0 };
-            millis -= share;
-            sharing -= u64::from(has_run(&test));
-            test.set_classname(&class).set_time(Duration::from_millis(share));
-            suite.add_test_case(test);
-        }
-
+        let suite = TestSuite {
+            class: self.new_class(name),
+            file: file.map(|file| file.to_string_lossy().into_owned()),
+            tests,
+            millis: u64::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX),
+            properties: Vec::new(),
+            output: None,
+        };
         self.suites.push(suite);
         self.suites.last_mut().expect("a suite was just added")
     }
@@ -210,7 +199,7 @@ impl Report {
     pub(super) fn concluded(mut self, conclusion: &Conclusion) -> Self {
         let rest = sentences(conclusion.warnings.iter().filter(|it| !self.shown.contains(&it.to_string())));
         let suite = self.add_command(conclusion.reason.as_deref());
-        suite.add_property(("verdict", conclusion.verdict.word()));
+        suite.add_property("verdict", conclusion.verdict.word());
         annotate(suite, &rest);
         self
     }
@@ -236,13 +225,8 @@ impl Report {
         }
     }
 
-    pub(super) fn xml(self) -> Result<String, quick_junit::SerializeError> {
-        let mut report = quick_junit::Report::new("seaworthy");
-        report.set_time(self.suites.iter().filter_map(|suite| suite.time).sum());
-        report.add_test_suites(self.suites);
-        // The schema of Jenkins's xUnit plugin allows this attribute on a suite, but not on the root.
-        let on_root = format!(" skipped=\"{}\"", report.skipped);
-        Ok(report.to_string()?.replacen(&on_root, "", 1))
+    pub(super) fn xml(self) -> std::io::Result<String> {
+        xml::document(self.suites)
     }
 
     fn save(self, path: &Path) -> Result<(), Failure> {
@@ -256,13 +240,13 @@ pub(crate) fn annotate(suite: &mut TestSuite, sentences: &Sentences) {
     let mut output = Vec::new();
     for (name, lines) in sentences.lists() {
         if !lines.is_empty() {
-            let text = plain(&lines.join("\n"));
-            suite.add_property((name, text.as_str()));
+            let text = lines.join("\n");
+            suite.add_property(name, &text);
             output.push(text);
         }
     }
     if !output.is_empty() {
-        suite.set_system_out(output.join("\n"));
+        suite.output = Some(output.join("\n"));
     }
 }
 
@@ -307,43 +291,37 @@ impl FailureText {
 }
 
 pub(crate) fn passed(name: &str, note: &str) -> TestCase {
-    let mut test = TestCase::new(name, TestCaseStatus::success());
-    if !note.is_empty() {
-        test.set_system_out(plain(note));
-    }
-    test
+    TestCase { name: name.into(), result: (!note.is_empty()).then(|| Element::of_text("system-out", note)) }
 }
 
 fn skipped(name: &str, why: &str) -> TestCase {
-    let mut status = TestCaseStatus::skipped();
-    status.set_message(plain(why)).set_description(plain(why));
-    TestCase::new(name, status)
+    TestCase { name: name.into(), result: Some(Element::of_text("skipped", why).with("message", why)) }
 }
 
 /// Returns a test with the message of the first finding and the bodies of all.
 pub(crate) fn failed(name: &str, failures: &[FailureText]) -> TestCase {
-    with_failures(name, NonSuccessKind::Failure, failures)
+    TestCase { name: name.into(), result: Some(element_of("failure", failures).with("type", name)) }
 }
 
-fn with_failures(name: &str, kind: NonSuccessKind, failures: &[FailureText]) -> TestCase {
+/// Returns the same for findings that are no verdict.
+fn incomplete(name: &str, failures: &[FailureText]) -> TestCase {
+    TestCase { name: name.into(), result: Some(element_of("error", failures).with("type", "incomplete")) }
+}
+
+fn element_of(tag: &'static str, failures: &[FailureText]) -> Element {
     let first = failures.first().expect("a failed test has a failure text");
     let bodies: Vec<String> = failures.iter().map(|failure| failure.lines.join("\n")).collect();
-    let label = if kind == NonSuccessKind::Failure { name } else { "incomplete" };
-    let mut status = TestCaseStatus::non_success(kind);
-    status.set_type(label).set_message(one_line(&first.message)).set_description(plain(&bodies.join("\n\n")));
-    TestCase::new(name, status)
+    Element::of_text(tag, &bodies.join("\n\n")).with("message", &one_line(&first.message))
 }
 
 /// Returns a test that has no verdict.
 pub(crate) fn error(name: &str, why: &str) -> TestCase {
     // An error in a scenario file has the colours of the terminal.
     let why = anstream::adapter::strip_str(why).to_string();
-    let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
-    status.set_type("incomplete").set_message(one_line(&why)).set_description(plain(&why));
-    TestCase::new(name, status)
+    incomplete(name, &[FailureText::new(why)])
 }
 
 /// Returns the first two lines of a text as one. The first may be only the name of a file.
 fn one_line(text: &str) -> String {
-    plain(&text.lines().map(str::trim).filter(|line| !line.is_empty()).take(2).collect::<Vec<_>>().join(" "))
+    text.lines().map(str::trim).filter(|line| !line.is_empty()).take(2).collect::<Vec<_>>().join(" ")
 }

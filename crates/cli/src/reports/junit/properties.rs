@@ -2,8 +2,7 @@
 //! and not every such run waived it. An undecided run makes `linearizability` an error, and a run without a
 //! verdict does that to `no_panic`.
 
-use super::{FailureText, failed, passed, skipped, with_failures};
-use quick_junit::{NonSuccessKind, TestCase};
+use super::{FailureText, TestCase, failed, incomplete, passed, skipped};
 use seaworthy_campaign::AcceptedRuns;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{Replay, log_lines};
@@ -206,7 +205,7 @@ impl<'a> Properties<'a> {
         let why_waived = why_waived.unwrap_or_else(|| causes.join(", "));
         match self.expected() {
             _ if has_failed => failed(name, &failures),
-            _ if !failures.is_empty() => with_failures(name, NonSuccessKind::Error, &failures),
+            _ if !failures.is_empty() => incomplete(name, &failures),
             // An expected failure is no pass.
             _ if !accepted.is_empty() => skipped(name, &accepted.join("\n")),
             _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),

@@ -31,7 +31,7 @@ fn the_warnings_of_other_nodes_are_in_junit_and_in_file_lists() {
         let sum = WarningSum::of(&outcome);
         let warnings = Vec::from_iter(sum.lines(None, 1).into_iter().map(Warning::OfRuns));
         let suite = report.add_properties("story", None, properties, &warnings, Duration::ZERO);
-        let output = suite.system_out.as_ref().map_or("", |text| text.as_str());
+        let output = suite.output.as_deref().unwrap_or_default();
         assert!(output.contains(words), "{kind:?} in JUnit: {output}");
 
         let mut overview = WarningOverview::default();
