@@ -16,12 +16,12 @@ use crate::WarningKind;
 use core::cmp::Ordering;
 use seaworthy_native::load_stored;
 use seaworthy_node::{ClientOperation, Difference, FaultTolerance, Implementation};
-use seaworthy_project::SettingValue;
-use seaworthy_project::forms::Entries;
-use seaworthy_project::keys::{Events, ServerConfig};
-use seaworthy_project::place::{Place, Text};
-use seaworthy_project::scalars::{Mebibytes, Tolerance};
 use seaworthy_record::text::escaped;
+use seaworthy_scenario::project::SettingValue;
+use seaworthy_scenario::project::forms::Entries;
+use seaworthy_scenario::project::keys::{Events, ServerConfig};
+use seaworthy_scenario::project::place::{Place, Text};
+use seaworthy_scenario::project::scalars::{Mebibytes, Tolerance, WarningName};
 use seaworthy_server::BuiltClient;
 use seaworthy_server::config::keys_to_toml;
 use serde_json::Value;
@@ -334,7 +334,7 @@ impl Server {
     /// Makes these kinds of warning fail the run.
     #[track_caller]
     pub fn fail_on(mut self, kinds: impl IntoIterator<Item = WarningKind>) -> Self {
-        self.config.fail_on = set(list(kinds));
+        self.config.fail_on = set(list(kinds.into_iter().map(|kind| WarningName(kind.name().into()))));
         self
     }
 

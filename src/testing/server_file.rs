@@ -1,10 +1,10 @@
 //! Describes a configuration file of a server for a test.
 
 use super::server_values::{add_entry, set};
-use seaworthy_project::forms::Entries;
-use seaworthy_project::keys::{File, FileOptions};
-use seaworthy_project::place::Located;
-use seaworthy_project::scalars::Mode;
+use seaworthy_scenario::project::forms::Entries;
+use seaworthy_scenario::project::keys::{File, FileOptions};
+use seaworthy_scenario::project::place::Located;
+use seaworthy_scenario::project::scalars::Mode;
 
 /// A configuration file of a [`Server`](super::Server) that has a mode, or is writable.
 ///

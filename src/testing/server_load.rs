@@ -2,11 +2,11 @@
 
 use seaworthy_native::load_program;
 use seaworthy_node::Implementation;
-use seaworthy_project::FILE_SIZE_MAX;
-use seaworthy_project::keys::ServerConfig;
-use seaworthy_project::place::{ConfigError, Place, Text};
 use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem};
 use seaworthy_record::text::{escaped, file, short};
+use seaworthy_scenario::project::FILE_SIZE_MAX;
+use seaworthy_scenario::project::keys::ServerConfig;
+use seaworthy_scenario::project::place::{ConfigError, Place, Text};
 use seaworthy_server::config::resolve_for_test;
 use seaworthy_server::{BuiltClient, ServerError};
 use std::path::Path;

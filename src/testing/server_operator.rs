@@ -2,9 +2,9 @@
 
 use super::server::Server;
 use super::server_values::{add_entry, set, strings};
-use seaworthy_project::forms::OneOrMore;
-use seaworthy_project::keys::{Hook, HookOptions, Hooks, Words};
-use seaworthy_project::place::{List, Located, Place};
+use seaworthy_scenario::project::forms::OneOrMore;
+use seaworthy_scenario::project::keys::{Hook, HookOptions, Hooks, Words};
+use seaworthy_scenario::project::place::{List, Located, Place};
 use sim_core::Span;
 
 /// One hook of a [`ServerOperator`]. An array of words converts to a hook with default options.

@@ -6,9 +6,9 @@ use super::server_operator::ServerOperator;
 use super::server_values::{
     command_list, entry, list, named_strings, panics, path_text, real_folders, set, strings,
 };
-use seaworthy_project::forms::{Entries, OneOrMore};
-use seaworthy_project::keys::{RoleConfig, ServerConfig};
-use seaworthy_project::scalars::Mebibytes;
+use seaworthy_scenario::project::forms::{Entries, OneOrMore};
+use seaworthy_scenario::project::keys::{RoleConfig, ServerConfig};
+use seaworthy_scenario::project::scalars::Mebibytes;
 use std::path::Path;
 
 /// The nodes of a [`Server`] that have one role. They take each key that the role does not set from that

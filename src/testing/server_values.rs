@@ -2,10 +2,10 @@
 //!
 //! Each value has the place of the test's call, so every function on the way to it needs `#[track_caller]`.
 
-use seaworthy_project::forms::Entries;
-use seaworthy_project::keys::{Folders, Words};
-use seaworthy_project::place::{List, Located, Place, Text};
-use seaworthy_project::scalars::Panics;
+use seaworthy_scenario::project::forms::Entries;
+use seaworthy_scenario::project::keys::{Folders, Words};
+use seaworthy_scenario::project::place::{List, Located, Place, Text};
+use seaworthy_scenario::project::scalars::Panics;
 use std::path::Path;
 
 /// Returns the value of a key that the caller sets.

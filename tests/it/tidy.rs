@@ -138,9 +138,8 @@ const LAYERS: &[(&str, &str)] = &[
     ("engines/process", "sim-core record node trap"),
     ("crates/scenario", "sim-core record kv node"),
     ("crates/outcome", "sim-core record checker scenario"),
-    ("crates/project", "sim-core record node outcome scenario"),
     ("crates/runner", "sim-core raft-node record checker kv node outcome scenario"),
-    ("engines/server", "sim-core record checker kv linux node outcome project runner scenario"),
+    ("engines/server", "sim-core record checker kv linux node outcome runner scenario"),
     ("engines/native", "sim-core record kernel linux node outcome runner scenario server"),
     ("crates/fuzz", "sim-core record checker kv node outcome runner scenario"),
     ("crates/failure", "sim-core record checker fuzz kv node outcome process runner scenario view"),
@@ -149,7 +148,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/score", "sim-core record failure node outcome runner scenario"),
     (
         "crates/cli",
-        "sim-core record campaign checker debug failure fuzz kv native node outcome process project runner \
+        "sim-core record campaign checker debug failure fuzz kv native node outcome process runner \
          scenario score server view",
     ),
 ];

@@ -43,6 +43,7 @@
 //! | `adapt/` | adapts a scenario to what an implementation can do |
 //! | `migrate.rs` | the old spellings of stored files |
 //! | `unused/` | finds the keys that have no effect |
+//! | `project/` | the keys of the project file as they are written, with the feature `project` |
 //!
 //! `seaworthy-runner` says how to add a step, a predicate or a drill.
 
@@ -64,6 +65,8 @@ mod network;
 mod node_key;
 mod path;
 mod program;
+#[cfg(feature = "project")]
+pub mod project;
 mod raft;
 mod read;
 mod resolved;

@@ -4,7 +4,7 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 27] = [
+const PACKAGES: [(&str, &str); 26] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-campaign", "crates/campaign/"),
@@ -21,7 +21,6 @@ const PACKAGES: [(&str, &str); 27] = [
     ("seaworthy-node", "crates/node/"),
     ("seaworthy-outcome", "crates/outcome/"),
     ("seaworthy-process", "engines/process/"),
-    ("seaworthy-project", "crates/project/"),
     ("seaworthy-record", "crates/record/"),
     ("seaworthy-runner", "crates/runner/"),
     ("seaworthy-runtime", "crates/runtime/"),

@@ -14,7 +14,7 @@ use same_file::Handle;
 use seaworthy_failure::capsule;
 use seaworthy_failure::file_kind::guard::{self, Contents, Protected};
 use seaworthy_failure::words::shown;
-use seaworthy_project::FILE_SIZE_MAX;
+use seaworthy_scenario::project::FILE_SIZE_MAX;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};

@@ -3,11 +3,11 @@
 use super::ResolvedConfig;
 use super::native::ConfigText;
 use super::resolve::resolve_with_any_client;
-use seaworthy_project::keys::ServerConfig;
-use seaworthy_project::place::{ConfigError, Place, Text};
-use seaworthy_project::{Document, NodeSection, server_keys};
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
+use seaworthy_scenario::project::keys::ServerConfig;
+use seaworthy_scenario::project::place::{ConfigError, Place, Text};
+use seaworthy_scenario::project::{Document, NodeSection, server_keys};
 
 const NO_SERVER: &str = "this node is not a server: expected a `program`";
 

@@ -1,9 +1,9 @@
 //! The server configuration, and the [`Server`] that it describes. The command line and Rust tests share this
 //! module, so a key means the same in both, and has the same errors.
 //!
-//! serde reads a [`ServerConfig`](seaworthy_project::keys::ServerConfig) from the project file, or a test
-//! sets its keys. That value is checked, and becomes a [`ResolvedConfig`] with all defaults and inherited
-//! keys, which an engine loads.
+//! The project file or a test sets the keys of a
+//! [`ServerConfig`](seaworthy_scenario::project::keys::ServerConfig). That value is checked, and becomes a
+//! [`ResolvedConfig`] with all defaults and inherited keys, which an engine loads.
 //!
 //! | module | job |
 //! |---|---|
@@ -11,7 +11,7 @@
 //! | `native.rs` | the resolved keys of a Linux program |
 //! | `templates.rs`, `variables.rs`, `outputs.rs`, `effects.rs` | the templates, and what they read |
 //!
-//! To add a key, declare it in [`seaworthy_project::keys`], check it in `resolve/`, store it in
+//! To add a key, declare it in [`seaworthy_scenario::project::keys`], check it in `resolve/`, store it in
 //! [`ResolvedConfig`], give it a method in `src/testing/server.rs` of the root package, and describe it in
 //! `docs/server-reference.md`. If each role can have its own value, add it to `RoleConfig` too.
 
@@ -36,9 +36,9 @@ use core::fmt;
 use core::ops::Range;
 use seaworthy_node::{FaultTolerance, NodeRole, Setting, TimeoutRange};
 use seaworthy_outcome::WarningKind;
-use seaworthy_project::SettingValue;
-use seaworthy_project::place::Place;
 use seaworthy_scenario::NODES_MAX;
+use seaworthy_scenario::project::SettingValue;
+use seaworthy_scenario::project::place::Place;
 use serde_json::json;
 use sim_core::Span;
 use sim_core::small_map::SmallMap;

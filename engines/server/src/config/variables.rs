@@ -3,7 +3,7 @@
 use super::ResolvedConfig;
 use crate::server::{Placement, tree};
 use minijinja::Value;
-use seaworthy_project::SettingValue;
+use seaworthy_scenario::project::SettingValue;
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 use sim_core::tcp::address_of;

@@ -43,7 +43,7 @@ fn is_package(folder: &Path, server: &str, edition: Edition) -> bool {
 }
 
 fn for_package(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, Failure> {
-    seaworthy_project::scalars::main_package(main)
+    seaworthy_scenario::project::scalars::main_package(main)
         .map_err(|why| Failure::new(Exit::Usage, format!("--server {}: {why}", quoted(main))))?;
     let is_local = main.starts_with('.') || folder.join(main).is_dir();
     if is_local && !go::is_package(&folder.join(main)) {

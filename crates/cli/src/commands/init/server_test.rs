@@ -9,8 +9,8 @@ use crate::{Exit, Failure};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::stored::FOLDER;
 use seaworthy_failure::words::shown;
-use seaworthy_project::FILE_SIZE_MAX;
 use seaworthy_record::text::file;
+use seaworthy_scenario::project::FILE_SIZE_MAX;
 use std::path::Path;
 
 /// The line of the client for the command line from which the test has it too.

@@ -20,9 +20,9 @@ use seaworthy_campaign::accepted::{Accepted, Finding};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
-use seaworthy_project::FILE_SIZE_MAX;
 use seaworthy_record::text::diagnostics::FileError;
 use seaworthy_record::text::{escaped, file};
+use seaworthy_scenario::project::FILE_SIZE_MAX;
 use sim_core::Span;
 use std::path::{Path, PathBuf};
 
@@ -114,7 +114,8 @@ pub(crate) fn has_server(named: Option<&Path>) -> bool {
 
 fn is_file_with_server(path: &Path) -> bool {
     path.is_file()
-        && file::read_text(path, FILE_SIZE_MAX).is_ok_and(|text| seaworthy_project::has_server(&text))
+        && file::read_text(path, FILE_SIZE_MAX)
+            .is_ok_and(|text| seaworthy_scenario::project::has_server(&text))
 }
 
 impl Unread {

@@ -5,9 +5,9 @@
 //! too. A name with a further word, such as `seaworthy-ci.toml` or `seaworthy.toml.bak`, is deliberate.
 
 use super::NAME;
-use seaworthy_project::FILE_SIZE_MAX;
 use seaworthy_record::text::diagnostics::is_within_one_typo;
 use seaworthy_record::text::file;
+use seaworthy_scenario::project::FILE_SIZE_MAX;
 use serde_json::{Map, Value};
 use std::path::Path;
 

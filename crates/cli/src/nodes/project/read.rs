@@ -9,15 +9,13 @@ use seaworthy_campaign::evidence::{self, Demands, Event, OPTIONS};
 use seaworthy_campaign::results::EvidenceKind;
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
-use seaworthy_project::forms::{Form, OneOrMore, derived, strings};
-use seaworthy_project::place::{ConfigError, List, Located, Text};
-use seaworthy_project::{Document, NodeSection};
 use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_record::text::short;
 use seaworthy_record::violation::{Property, RuleId, Signature};
-use seaworthy_scenario::Step;
-use serde::Deserialize;
-use serde::de::{IgnoredAny, MapAccess};
+use seaworthy_scenario::project::forms::{Ignored, OneOrMore, strings, unknown_key};
+use seaworthy_scenario::project::place::{ConfigError, List, Located, Text};
+use seaworthy_scenario::project::{Document, NodeSection};
+use seaworthy_scenario::{Step, toml_table};
 use sim_core::Span;
 use std::path::Path;
 use std::sync::Arc;
@@ -26,75 +24,48 @@ use std::sync::Arc;
 const FINDINGS_MAX: usize = 10_000;
 
 /// A key that takes a string or a list of them.
-type Strings = Option<Located<OneOrMore<String>>>;
+type Strings = OneOrMore<String>;
 
-/// The keys of the whole file.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct FileKeys {
-    /// Each node is read by itself, because its keys decide its type.
-    #[serde(rename = "node")]
-    _nodes: Option<IgnoredAny>,
-    accept: Option<Located<List<AcceptKeys>>>,
-}
-
-/// The keys of a `[node.NAME]` that is no server.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NodeKeys {
-    command: Option<Text>,
-    timeout: Option<Text>,
-    go: Option<Text>,
-    // These two are listed so that an error can suggest them.
-    #[serde(rename = "server")]
-    _server: Option<IgnoredAny>,
-    #[serde(rename = "program")]
-    _program: Option<IgnoredAny>,
-}
-
-/// The keys of an `[[accept]]` entry.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct AcceptKeys {
-    node: Strings,
-    rule: Strings,
-    signature: Strings,
-    scenario: Strings,
-    reason: Option<Text>,
-    rate: Option<Text>,
-    within: Option<Located<Span>>,
-    stack: Strings,
-    blocked: Strings,
-    stall: Strings,
-    printed: Strings,
-    after: Strings,
-    after_anywhere: Strings,
-    option: Strings,
-    step: Strings,
-}
-
-impl Form for FileKeys {
-    const EXPECTED: &'static str = "a project file";
-
-    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
-        derived(table)
+toml_table! {
+    /// The keys of the whole file.
+    struct FileKeys expects "a project file", unknown unknown_key {
+        // Each node is read by itself, because its keys decide its type.
+        node: Ignored,
+        accept: List<AcceptKeys>,
     }
 }
 
-impl Form for NodeKeys {
-    const EXPECTED: &'static str = "`[node.NAME]`";
-
-    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
-        derived(table)
+toml_table! {
+    /// The keys of a `[node.NAME]` that is no server.
+    struct NodeKeys expects "`[node.NAME]`", unknown unknown_key {
+        command: String,
+        timeout: String,
+        go: String,
+        // These two are listed so that an error can suggest them.
+        server: Ignored,
+        program: Ignored,
     }
 }
 
-impl Form for AcceptKeys {
-    const EXPECTED: &'static str = "`[[accept]]`";
-    const EXPECTED_LIST: &'static str = "`[[accept]]`, with two brackets";
-
-    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
-        derived(table)
+toml_table! {
+    /// The keys of an `[[accept]]` entry.
+    #[derive(Debug)]
+    struct AcceptKeys expects "`[[accept]]`" or list "`[[accept]]`, with two brackets", unknown unknown_key {
+        node: Strings,
+        rule: Strings,
+        signature: Strings,
+        scenario: Strings,
+        reason: String,
+        rate: String,
+        within: Span,
+        stack: Strings,
+        blocked: Strings,
+        stall: Strings,
+        printed: Strings,
+        after: Strings,
+        after_anywhere: Strings,
+        option: Strings,
+        step: Strings,
     }
 }
 

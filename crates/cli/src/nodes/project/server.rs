@@ -1,7 +1,7 @@
 //! A server of the project file. A program without the feature `servers` reads only its name.
 
-use seaworthy_project::NodeSection;
-use seaworthy_project::place::ConfigError;
+use seaworthy_scenario::project::NodeSection;
+use seaworthy_scenario::project::place::ConfigError;
 
 /// A `[node.NAME]` table that is a server configuration.
 #[derive(Debug)]

@@ -1,14 +1,14 @@
 //! Resolves the key `events`, which says how a server prints its Raft events.
 
 use crate::server::EventLines;
-use seaworthy_project::forms::Form;
-use seaworthy_project::keys::Events;
-use seaworthy_project::place::{ConfigError, List, Located, Text};
 use seaworthy_record::events::Header;
 use seaworthy_record::raft::EventKind;
 use seaworthy_record::record::DeclaredEvents;
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
+use seaworthy_scenario::project::forms::Form;
+use seaworthy_scenario::project::keys::Events;
+use seaworthy_scenario::project::place::{ConfigError, List, Located, Text};
 
 pub(super) fn resolve(events: &Located<Events>) -> Result<EventLines, ConfigError> {
     let Events { prefix, tells, differences } = &events.value;

@@ -2,10 +2,10 @@
 
 use super::{entries, template};
 use crate::config::ResolvedConfig;
-use seaworthy_project::forms::{Entries, Form};
-use seaworthy_project::keys::{File, FileOptions};
-use seaworthy_project::place::{ConfigError, Located};
-use seaworthy_project::scalars::Mode;
+use seaworthy_scenario::project::forms::{Entries, Form};
+use seaworthy_scenario::project::keys::{File, FileOptions};
+use seaworthy_scenario::project::place::{ConfigError, Located};
+use seaworthy_scenario::project::scalars::Mode;
 
 /// Adds the files to a server that has the keys of its program already.
 pub(super) fn add(

@@ -12,14 +12,14 @@ use core::fmt::{Debug, Display};
 use core::ops::RangeInclusive;
 use seaworthy_node::{Declaration, FaultTolerance};
 use seaworthy_outcome::WarningKind;
-use seaworthy_project::forms::{Entries, Form};
-use seaworthy_project::keys::ServerConfig;
-use seaworthy_project::place::{ConfigError, List, Located, Text};
-use seaworthy_project::scalars::{Mebibytes, Tolerance, main_package};
-use seaworthy_project::{NodeSection, SettingValue};
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
 use seaworthy_scenario::NODES_MAX;
+use seaworthy_scenario::project::forms::{Entries, Form};
+use seaworthy_scenario::project::keys::ServerConfig;
+use seaworthy_scenario::project::place::{ConfigError, List, Located, Text};
+use seaworthy_scenario::project::scalars::{Mebibytes, Tolerance, WarningName, main_package};
+use seaworthy_scenario::project::{NodeSection, SettingValue};
 use sim_core::Span;
 
 const SIZE_DEFAULT: u16 = 3;
@@ -124,7 +124,7 @@ fn resolve_role(keys: &ServerConfig) -> Result<ResolvedConfig, ConfigError> {
         disk: keys.disk.as_ref().map(limit).transpose()?,
         start_interval: Span::from_nanos(keys.start_interval.as_ref().map_or(Ok(0), interval_ns)?),
         fault_tolerance: keys.fault_tolerance.as_ref().map(fault_tolerance).unwrap_or_default(),
-        fail_on: keys.fail_on.as_ref().map(warning_kinds).unwrap_or_default(),
+        fail_on: keys.fail_on.as_ref().map(warning_kinds).transpose()?.unwrap_or_default(),
         events: keys.events.as_ref().map(events::resolve).transpose()?,
         ..ResolvedConfig::default()
     };
@@ -150,9 +150,12 @@ const fn fault_tolerance(tolerance: &Located<Tolerance>) -> FaultTolerance {
 }
 
 /// Returns the kinds in an order that does not depend on that of the list.
-fn warning_kinds(list: &Located<List<WarningKind>>) -> Vec<WarningKind> {
-    let is_named = |kind: &WarningKind| list.value.iter().any(|named| named.value == *kind);
-    WarningKind::ALL.iter().copied().filter(is_named).collect()
+fn warning_kinds(list: &Located<List<WarningName>>) -> Result<Vec<WarningKind>, ConfigError> {
+    let mut named: Vec<WarningKind> = Vec::new();
+    for name in &list.value {
+        named.push(name.value.0.parse().map_err(|why: String| name.error(why))?);
+    }
+    Ok(WarningKind::ALL.iter().copied().filter(|kind| named.contains(kind)).collect())
 }
 
 fn package(text: &Text) -> Result<String, ConfigError> {

@@ -3,9 +3,9 @@
 use super::{resolve_role, sizes};
 use crate::config::ResolvedConfig;
 use seaworthy_node::NodeRole;
-use seaworthy_project::forms::Entries;
-use seaworthy_project::keys::{Hooks, RoleConfig, ServerConfig};
-use seaworthy_project::place::{ConfigError, Located, Text};
+use seaworthy_scenario::project::forms::Entries;
+use seaworthy_scenario::project::keys::{Hooks, RoleConfig, ServerConfig};
+use seaworthy_scenario::project::place::{ConfigError, Located, Text};
 use seaworthy_scenario::{NODES_MAX, Name};
 
 const ROLES_MAX: usize = 16;

@@ -3,10 +3,10 @@
 use crate::config::{ConfigText, NativeConfig, ResolvedConfig, resolve_for_test, resolve_stored};
 use seaworthy_node::FaultTolerance;
 use seaworthy_outcome::WarningKind;
-use seaworthy_project::Document;
-use seaworthy_project::keys::ServerConfig;
-use seaworthy_project::place::{ConfigError, Place};
 use seaworthy_scenario::NODES_MAX;
+use seaworthy_scenario::project::Document;
+use seaworthy_scenario::project::keys::ServerConfig;
+use seaworthy_scenario::project::place::{ConfigError, Place};
 use sim_core::Span;
 
 const PROGRAM: &str = "program = './store'\nclient = './client'\n";

@@ -5,10 +5,10 @@ use crate::commands::{CommandRule, Occasion};
 use crate::config::native::OperatorCommand;
 use crate::config::resolve::check_name;
 use seaworthy_node::ServerOffer;
-use seaworthy_project::forms::{Entries, strings};
-use seaworthy_project::keys::{Hook, HookOptions, Hooks};
-use seaworthy_project::place::{ConfigError, Located, Text};
 use seaworthy_scenario::Name;
+use seaworthy_scenario::project::forms::{Entries, strings};
+use seaworthy_scenario::project::keys::{Hook, HookOptions, Hooks};
+use seaworthy_scenario::project::place::{ConfigError, Located, Text};
 use sim_core::Span;
 
 const COMMANDS_MAX: usize = 32;

@@ -6,10 +6,10 @@ use super::{limit, sorted, template};
 use crate::config::Template;
 use crate::config::native::{Command, Folder, NativeConfig};
 use core::fmt::Debug;
-use seaworthy_project::forms::Form;
-use seaworthy_project::keys::{Client, Folders, ServerConfig, Words};
-use seaworthy_project::place::{ConfigError, List, Located, Text};
-use seaworthy_project::scalars::Panics;
+use seaworthy_scenario::project::forms::Form;
+use seaworthy_scenario::project::keys::{Client, Folders, ServerConfig, Words};
+use seaworthy_scenario::project::place::{ConfigError, List, Located, Text};
+use seaworthy_scenario::project::scalars::Panics;
 
 /// The keys besides `program`.
 const KEYS: [&str; 14] = [

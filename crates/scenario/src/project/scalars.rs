@@ -1,10 +1,9 @@
 //! The values of a server configuration that are written as one string or one number.
 
 use super::forms::{Form, mismatch};
+use crate::target::NODES_MAX;
 use seaworthy_node::Difference;
-use seaworthy_outcome::WarningKind;
 use seaworthy_record::text::short;
-use seaworthy_scenario::NODES_MAX;
 use serde::{Serialize, Serializer};
 use serde_json::Number;
 use sim_core::Span;
@@ -38,12 +37,17 @@ impl Form for Span {
     }
 }
 
-impl Form for WarningKind {
+/// The name of a kind of warning. `seaworthy-server` checks it, because this crate is below the warnings.
+#[derive(Clone, Debug, Serialize)]
+#[serde(transparent)]
+pub struct WarningName(pub String);
+
+impl Form for WarningName {
     const EXPECTED: &'static str = "a string";
     const EXPECTED_LIST: &'static str = r#"a list of kinds of warning, such as ["slow_shutdown"]"#;
 
     fn of_text(text: &str) -> Result<Self, String> {
-        text.parse()
+        Ok(Self(text.into()))
     }
 }
 

@@ -1,18 +1,13 @@
-//! A parsed project file, from which serde reads one node at a time.
+//! A parsed project file, from which one node is read at a time.
 //!
 //! A test reads only the node that it names, so a mistake in another node does not stop it.
 
-use super::forms::{Form, mismatch};
-use super::keys::{FileOptions, RoleConfig, ServerConfig};
+use super::forms::{Form, Value, located, mismatch};
+use super::keys::ServerConfig;
 use super::place::{ConfigError, Located, Place, Text};
 use core::ops::Range;
-use seaworthy_record::text::diagnostics::did_you_mean;
-use seaworthy_record::text::short;
-use serde::Deserialize;
 use toml::Spanned;
-use toml::de::{DeTable, DeValue, Error, ValueDeserializer};
-
-type Value<'a> = Spanned<DeValue<'a>>;
+use toml::de::{DeTable, DeValue};
 
 /// A text that is valid TOML.
 #[derive(Debug)]
@@ -95,12 +90,11 @@ pub fn server_keys() -> impl Iterator<Item = &'static str> {
 }
 
 fn read<T: Form>(value: &Value<'_>) -> Result<T, ConfigError> {
-    // serde would present a date as a table with a private key.
+    // No key takes a date, so this advice fits wherever one stands.
     if let Some(span) = first_date(value) {
         return Err(ConfigError::in_file(span, mismatch("a string in quotes", "datetime")));
     }
-    let located = Located::<T>::deserialize(ValueDeserializer::from(value.clone()));
-    located.map(|located| located.value).map_err(|error| reworded(&error))
+    Ok(located(value)?.value)
 }
 
 fn first_date(value: &Value<'_>) -> Option<Range<usize>> {
@@ -110,30 +104,4 @@ fn first_date(value: &Value<'_>) -> Option<Range<usize>> {
         DeValue::Table(table) => table.values().find_map(first_date),
         _ => None,
     }
-}
-
-fn reworded(error: &Error) -> ConfigError {
-    let message = error.message();
-    let unknown = message.strip_prefix("unknown field `").and_then(|rest| rest.rsplit_once("`, expected "));
-    let message = match unknown {
-        Some((key, known)) => unknown_key(key, &Vec::from_iter(known.split('`').skip(1).step_by(2))),
-        None => message.to_string(),
-    };
-    ConfigError::in_file(error.span().unwrap_or(0..0), message)
-}
-
-/// Returns the message about a key that is not among those of its TOML table.
-fn unknown_key(key: &str, known: &[&str]) -> String {
-    if known == RoleConfig::KEYS && key == "sizes" {
-        return "a role has a `count` in place of `sizes`".into();
-    }
-    if known == RoleConfig::KEYS && ServerConfig::KEYS.contains(&key) {
-        return format!("`{key}` holds for the whole cluster: move it to `[node.NAME]`");
-    }
-
-    let mut advice = did_you_mean(key, known.iter().copied());
-    if known == FileOptions::KEYS {
-        advice.push_str("\nput quotes around a path with a dot");
-    }
-    format!("unknown key `{}`: expected one of `{}`{advice}", short(key), known.join("`, `"))
 }

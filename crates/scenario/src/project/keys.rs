@@ -3,38 +3,30 @@
 //! The types say only which forms a key takes. `seaworthy-server` checks the values, so that both sources
 //! get the same errors.
 
-use super::forms::{Entries, Form, OneOrMore, derived};
-use super::place::{List, Located};
-use super::scalars::{Mebibytes, Mode, Panics, Tolerance};
+use super::forms::{Array, Entries, Form, OneOrMore, Table};
+use super::place::{ConfigError, List, Located};
+use super::scalars::{Mebibytes, Mode, Panics, Tolerance, WarningName};
 use super::value::SettingValue;
 use core::fmt::Debug;
 use seaworthy_node::Difference;
-use seaworthy_outcome::WarningKind;
-use serde::de::{MapAccess, SeqAccess};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use sim_core::Span;
 
-/// Declares the struct of a TOML table. Each key is optional, because it can be inherited, and has its place.
+/// Declares a table of a server configuration, whose keys can be inherited and written.
 macro_rules! keys {
     (
         $(#[$about:meta])*
         struct $name:ident expects $expected:literal { $($(#[$doc:meta])* $key:ident: $type:ty,)* }
     ) => {
-        $(#[$about])*
-        #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-        #[serde(deny_unknown_fields)]
-        pub struct $name {
-            $(
-                $(#[$doc])*
-                #[serde(skip_serializing_if = "Option::is_none")]
-                pub $key: Option<Located<$type>>,
-            )*
+        crate::toml_table! {
+            $(#[$about])*
+            #[derive(Clone, Debug, Serialize)]
+            pub struct $name expects $expected, unknown unknown_key {
+                $($(#[$doc])* #[serde(skip_serializing_if = "Option::is_none")] $key: $type,)*
+            }
         }
 
         impl $name {
-            /// The names of its keys.
-            pub const KEYS: &'static [&'static str] = &[$(stringify!($key)),*];
-
             /// Takes each key that is not set from `other`.
             #[must_use]
             pub fn or(self, other: Self) -> Self {
@@ -50,15 +42,20 @@ macro_rules! keys {
                 }
             }
         }
-
-        impl Form for $name {
-            const EXPECTED: &'static str = $expected;
-
-            fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
-                derived(table)
-            }
-        }
     };
+}
+
+/// Returns the message about a key that is not among those of its table, with advice for a server.
+fn unknown_key(key: &str, known: &[&str]) -> String {
+    if known == RoleConfig::KEYS && key == "sizes" {
+        return "a role has a `count` in place of `sizes`".into();
+    }
+    if known == RoleConfig::KEYS && ServerConfig::KEYS.contains(&key) {
+        return format!("`{key}` holds for the whole cluster: move it to `[node.NAME]`");
+    }
+
+    let advice = if known == FileOptions::KEYS { "\nput quotes around a path with a dot" } else { "" };
+    super::forms::unknown_key(key, known) + advice
 }
 
 keys! {
@@ -110,7 +107,7 @@ keys! {
         /// What a dead thread means.
         panics: Panics,
         /// The kinds of warning that fail a run.
-        fail_on: List<WarningKind>,
+        fail_on: List<WarningName>,
         /// How the nodes print their Raft events.
         events: Events,
         /// The unpacked image that the nodes see.
@@ -283,7 +280,7 @@ impl Form for Words {
     const EXPECTED: &'static str = r#"a program and its arguments, such as ["mkdir", "-p", "/data"]"#;
     const EXPECTED_LIST: &'static str = "a list of commands";
 
-    fn of_list<'de, A: SeqAccess<'de>>(list: A) -> Result<Self, A::Error> {
+    fn of_list(list: &Array<'_>) -> Result<Self, ConfigError> {
         Form::of_list(list).map(Self)
     }
 }
@@ -305,7 +302,7 @@ impl Form for Client {
         Ok(Self::Program(text.into()))
     }
 
-    fn of_list<'de, A: SeqAccess<'de>>(list: A) -> Result<Self, A::Error> {
+    fn of_list(list: &Array<'_>) -> Result<Self, ConfigError> {
         Words::of_list(list).map(Self::Command)
     }
 }
@@ -324,11 +321,11 @@ impl Form for Hook {
     const EXPECTED: &'static str = Words::EXPECTED;
     const EXPECTED_LIST: &'static str = Words::EXPECTED_LIST;
 
-    fn of_list<'de, A: SeqAccess<'de>>(list: A) -> Result<Self, A::Error> {
+    fn of_list(list: &Array<'_>) -> Result<Self, ConfigError> {
         Words::of_list(list).map(Self::Command)
     }
 
-    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
+    fn of_table(table: &Table<'_>) -> Result<Self, ConfigError> {
         HookOptions::of_table(table).map(Self::Options)
     }
 }
@@ -350,7 +347,7 @@ impl Form for File {
         Ok(Self::Text(text.into()))
     }
 
-    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
+    fn of_table(table: &Table<'_>) -> Result<Self, ConfigError> {
         FileOptions::of_table(table).map(Self::Options)
     }
 }
@@ -369,11 +366,11 @@ impl Form for Folders {
     const EXPECTED: &'static str =
         r#"a list of real paths, or a table such as { "/opt/kafka" = "vendor/kafka" }"#;
 
-    fn of_list<'de, A: SeqAccess<'de>>(list: A) -> Result<Self, A::Error> {
+    fn of_list(list: &Array<'_>) -> Result<Self, ConfigError> {
         Form::of_list(list).map(Self::Real)
     }
 
-    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
+    fn of_table(table: &Table<'_>) -> Result<Self, ConfigError> {
         Form::of_table(table).map(Self::Placed)
     }
 }

@@ -5,9 +5,9 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `document.rs` | the nodes of a project file, and the words for serde's errors |
+//! | `document.rs` | the nodes of a project file |
 //! | [`keys`], [`scalars`], `value.rs` | the keys of a server, and the types of their values |
-//! | [`forms`], [`place`] | how serde reads such a type; where a value was written |
+//! | [`forms`], [`place`] | how such a type is read; where a value was written |
 
 mod document;
 pub mod forms;
