@@ -3,7 +3,7 @@
 //! `{"committed": "x", "within": "2s"}` stands for `{"that": {"committed": "x"}, "within": "2s"}`. The
 //! derived reader of the struct sees only the second form. Nothing is buffered, so errors keep their places.
 
-use crate::shorthand::KnownVariant;
+use crate::tree::KnownVariant;
 use crate::words;
 use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Error, MapAccess, Visitor};

@@ -38,6 +38,7 @@
 //! | `node_key.rs`, `signed.rs`, `texts.rs`, `wildcard.rs` | node numbers as keys, drifts, sets of texts, patterns |
 //! | `form.rs`, `defaults.rs`, `schema.rs`, `write.rs` | JSON forms, defaults, the schema, and the writing of a file |
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
+//! | `tree/` | passes a syntax tree to serde, and finds the first value that does not fit |
 //! | `read/` | reads a file, and reports errors with positions and advice |
 //! | `path.rs`, `words.rs` | the position of a value, and the words in errors |
 //! | `adapt/` | adapts a scenario to what an implementation can do |
@@ -80,6 +81,7 @@ mod storage;
 mod target;
 mod test_code;
 mod texts;
+mod tree;
 mod unused;
 mod wildcard;
 mod words;

@@ -71,12 +71,9 @@ fn texts(settings: BTreeMap<String, SettingText>) -> BTreeMap<String, String> {
 
 impl<'de> Deserialize<'de> for SettingText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_newtype_struct(SETTING, SettingVisitor).map(Self)
+        deserializer.deserialize_newtype_struct(crate::tree::SETTING, SettingVisitor).map(Self)
     }
 }
-
-/// The name by which the reader of files knows a setting, which is the only number that may have a fraction.
-pub(crate) const SETTING: &str = "SettingText";
 
 struct SettingVisitor;
 

@@ -1,9 +1,7 @@
 //! Reads scenario files, and reports what is wrong where.
 
 mod advice;
-mod fault;
 mod lexical;
-mod located;
 mod nulls;
 mod step_line;
 mod syntax;
@@ -14,6 +12,7 @@ use crate::document::{Scenario, check};
 use crate::read::advice::{Advisor, Help, Respelt};
 use crate::steps::checker::Finding;
 use crate::steps::checker::Lack;
+use crate::tree::{Clue, Located};
 use crate::{Predicate, Step};
 use core::fmt;
 use core::ops::Range;
@@ -37,35 +36,6 @@ pub(crate) enum Stage {
     Types,
     /// It contradicts itself.
     Sense,
-}
-
-/// What the reader expected. Advice starts from it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Clue {
-    #[default]
-    None,
-    /// One of these words.
-    Words(&'static [&'static str]),
-    /// An object with this field.
-    Missing(&'static str),
-    /// A value of another type.
-    OtherType,
-    /// A comma.
-    Comma,
-    /// The end of the list.
-    ShorterList,
-    /// Each key only once.
-    Repeated,
-    /// Something that another part of the scenario defines: a name, a client or a state machine.
-    Undefined,
-    /// A higher number in `nodes`. The form of the step is right.
-    MoreNodes,
-}
-
-impl Clue {
-    const fn words(self) -> &'static [&'static str] {
-        if let Self::Words(expected) = self { expected } else { &[] }
-    }
 }
 
 /// Something wrong at a position in the text.
@@ -352,7 +322,7 @@ impl Predicate {
 }
 
 fn typed<T: DeserializeOwned>(tree: &Value<'_>) -> Result<T, Flaw> {
-    T::deserialize(located::Located(tree)).map_err(|fault| {
+    T::deserialize(Located(tree)).map_err(|fault| {
         let range = fault.range.unwrap_or_else(|| tree.range());
         let flaw = Flaw::new(range.start..range.end, fault.message.clone()).label(fault.path().to_string());
         flaw.at(Stage::Types).expecting(fault.clue)

@@ -1,6 +1,7 @@
 //! Parses text into a syntax tree: JSON with comments and trailing commas, and unique keys.
 
-use crate::read::{Clue, Flaw, lexical};
+use crate::read::{Flaw, lexical};
+use crate::tree::Clue;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::{Range, Ranged};
 use jsonc_parser::errors::{ParseError, ParseErrorKind};

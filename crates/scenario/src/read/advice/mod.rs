@@ -19,7 +19,8 @@ mod text;
 pub(super) use recovery::read_all;
 pub(super) use spelling::Respelt;
 
-use crate::read::{Clue, Flaw, Stage};
+use crate::read::{Flaw, Stage};
+use crate::tree::Clue;
 use core::fmt;
 use core::ops::Range;
 use jsonc_parser::common::Ranged;

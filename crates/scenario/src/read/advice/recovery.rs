@@ -6,9 +6,9 @@
 use super::site::{self, Site};
 use super::{Advisor, Edit, Help, Respelt};
 use crate::path::{Path, Segment};
-use crate::read::fault::UNKNOWN_FIELD;
-use crate::read::{Clue, ExtraCheck, Flaw, Reading, Stage, flaws_in};
+use crate::read::{ExtraCheck, Flaw, Reading, Stage, flaws_in};
 use crate::steps::checker::SHOWN_MAX;
+use crate::tree::{Clue, UNKNOWN_FIELD};
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;

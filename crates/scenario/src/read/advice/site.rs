@@ -2,7 +2,7 @@
 
 use super::examples;
 use super::json::written;
-use crate::read::Clue;
+use crate::tree::Clue;
 use crate::words;
 use core::ops::Range;
 use jsonc_parser::ast::{Object, ObjectProp, Value};

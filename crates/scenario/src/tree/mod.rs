@@ -2,17 +2,23 @@
 //!
 //! Each generic function here is compiled for hundreds of types, so errors are built outside them.
 
+mod fault;
+mod variant;
+
+pub(crate) use fault::{Clue, Fault, UNKNOWN_FIELD};
+pub(crate) use variant::{KnownVariant, Single, Word};
+
 use crate::path::Segment;
-use crate::read::Clue;
-use crate::read::fault::Fault;
-use crate::shorthand::{Single, Word};
 use crate::words::{in_one_line, one_of};
 use jsonc_parser::ast::{Array, Object, ObjectProp, Value};
-use jsonc_parser::common::Ranged;
+use jsonc_parser::common::{Range, Ranged};
 use seaworthy_record::text::short;
 use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Unexpected, Visitor};
 use serde::forward_to_deserialize_any;
+
+/// The name by which the reader of files knows a setting, which is the only number that may have a fraction.
+pub(crate) const SETTING: &str = "SettingText";
 
 /// A value of the tree.
 pub(crate) struct Located<'t, 'a>(pub(crate) &'t Value<'a>);
@@ -61,7 +67,7 @@ impl<'de> Deserializer<'de> for Located<'_, '_> {
         name: &'static str,
         visitor: V,
     ) -> Result<V::Value, Fault> {
-        if let (crate::program::SETTING, Value::NumberLit(number)) = (name, self.0)
+        if let (SETTING, Value::NumberLit(number)) = (name, self.0)
             && let Ok(number) = number.value.parse::<serde_json::Number>()
         {
             return visitor.visit_str(&number.to_string());
@@ -105,6 +111,32 @@ impl<'de> Deserializer<'de> for Located<'_, '_> {
     forward_to_deserialize_any! {
         bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf unit unit_struct
         seq tuple tuple_struct map identifier ignored_any
+    }
+}
+
+/// The value of a bare word. It has the types of a real object and list, so no reader is compiled again.
+struct EmptyObject;
+
+const NOWHERE: Range = Range { start: 0, end: 0 };
+
+impl<'de> Deserializer<'de> for EmptyObject {
+    type Error = Fault;
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+        visitor.visit_map(Entries::new(&Object { range: NOWHERE, properties: Vec::new() }))
+    }
+
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+        whole_list(&Array { range: NOWHERE, elements: Vec::new() }, visitor)
+    }
+
+    fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Fault> {
+        self.deserialize_seq(visitor)
+    }
+
+    forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct tuple_struct map struct enum identifier ignored_any
     }
 }
 

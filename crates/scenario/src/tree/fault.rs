@@ -1,7 +1,6 @@
 //! Errors of serde, in the words of the format.
 
 use crate::path::{Path, Segment};
-use crate::read::Clue;
 use crate::words::{self, in_one_line};
 use core::fmt;
 use jsonc_parser::common::Range;
@@ -9,6 +8,35 @@ use serde::de::{Error, Expected, Unexpected};
 
 /// How the message about an unknown field begins.
 pub(crate) const UNKNOWN_FIELD: &str = "unknown field";
+
+/// What the reader expected. Advice starts from it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Clue {
+    #[default]
+    None,
+    /// One of these words.
+    Words(&'static [&'static str]),
+    /// An object with this field.
+    Missing(&'static str),
+    /// A value of another type.
+    OtherType,
+    /// A comma.
+    Comma,
+    /// The end of the list.
+    ShorterList,
+    /// Each key only once.
+    Repeated,
+    /// Something that another part of the scenario defines: a name, a client or a state machine.
+    Undefined,
+    /// A higher number in `nodes`. The form of the step is right.
+    MoreNodes,
+}
+
+impl Clue {
+    pub(crate) const fn words(self) -> &'static [&'static str] {
+        if let Self::Words(expected) = self { expected } else { &[] }
+    }
+}
 
 /// The first value that does not fit, and where it is.
 #[derive(Debug)]
