@@ -140,4 +140,4 @@ pub use test_code::TestCode;
 pub use test_code::{AttachedTest, Attachments, SimplerCalls};
 pub use texts::Texts;
 pub use unused::{RaftKey, changed_fields};
-pub use write::{FIELD_ORDER, one_line};
+pub use write::FIELD_ORDER;

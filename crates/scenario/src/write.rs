@@ -2,10 +2,9 @@
 
 use crate::shortest::shortest;
 use crate::{NetworkOptions, RaftOptions, Scenario, StorageOptions};
+use seaworthy_record::text::json::{one_line, value_of};
 use serde::Serialize;
-use serde_json::ser::{Formatter, Serializer};
 use serde_json::{Map, Value};
-use std::io;
 
 /// The fields of a file, in the best order for reading.
 pub const FIELD_ORDER: [&str; 32] = [
@@ -77,8 +76,8 @@ impl Scenario {
 }
 
 fn object(value: &impl Serialize) -> Map<String, Value> {
-    match serde_json::to_value(value) {
-        Ok(Value::Object(fields)) => fields,
+    match value_of(value) {
+        Value::Object(fields) => fields,
         other => unreachable!("options are objects, not {other:?}"),
     }
 }
@@ -91,38 +90,6 @@ fn keep_unusual(fields: &mut Map<String, Value>, key: &str, usual: &impl Seriali
         if own.is_empty() {
             fields.remove(key);
         }
-    }
-}
-
-/// Returns a value on one line, with a space after each comma and colon.
-pub fn one_line(value: &impl Serialize) -> String {
-    let mut bytes = Vec::new();
-    let mut serializer = Serializer::with_formatter(&mut bytes, SpacedFormatter);
-    value.serialize(&mut serializer).expect("a value can be written");
-    String::from_utf8(bytes).expect("JSON is UTF-8")
-}
-
-struct SpacedFormatter;
-
-impl Formatter for SpacedFormatter {
-    fn begin_array_value<W: ?Sized + io::Write>(&mut self, writer: &mut W, first: bool) -> io::Result<()> {
-        if first { Ok(()) } else { writer.write_all(b", ") }
-    }
-
-    fn begin_object_key<W: ?Sized + io::Write>(&mut self, writer: &mut W, first: bool) -> io::Result<()> {
-        writer.write_all(if first { b" " } else { b", " })
-    }
-
-    fn begin_object_value<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
-        writer.write_all(b": ")
-    }
-
-    fn end_object_value<W: ?Sized + io::Write>(&mut self, _: &mut W) -> io::Result<()> {
-        Ok(())
-    }
-
-    fn end_object<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
-        writer.write_all(b" }")
     }
 }
 

@@ -1,7 +1,7 @@
 //! What a campaign has seen outside its chunks. It depends on the clock and on the threads, but a campaign
 //! that has seen it must not pass.
 
-use super::{CHUNKS_MAX, CampaignResults, FailedRun};
+use super::{CampaignResults, FailedRun};
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
@@ -38,8 +38,9 @@ impl LooseEnds {
     pub(super) const NONE: Self = Self { failed: Vec::new(), overlong: Vec::new(), exit: None };
 
     /// Returns whether its numbers can be true in a campaign with chunks of this size.
+    #[cfg(any(test, feature = "cli"))]
     pub(super) fn is_plausible(&self, size: u64) -> bool {
-        self.failed.iter().all(|found| found.run < CHUNKS_MAX * size)
+        self.failed.iter().all(|found| found.run < super::CHUNKS_MAX * size)
     }
 }
 
@@ -88,6 +89,7 @@ impl CampaignResults {
     }
 
     /// Returns the loose ends that the chunks have not settled, if there are any.
+    #[cfg(any(test, feature = "cli"))]
     pub(super) fn open_ends(&self) -> Option<LooseEnds> {
         let failed = self.strays().cloned().collect();
         let exit = self.loose_ends.exit.clone();

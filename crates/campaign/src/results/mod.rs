@@ -5,28 +5,33 @@
 //! them is a union. Must not know the command line.
 
 mod chunk;
+mod error;
 mod evidence;
 mod features;
 mod figures;
 #[cfg(feature = "cli")]
 pub mod file;
 mod loose_ends;
+#[cfg(any(test, feature = "cli"))]
 mod read;
 #[cfg(test)]
 mod tests;
 
 pub use chunk::{Chunk, FailedRun, Message, Trials};
+pub use error::ResultsError;
 pub use evidence::{Evidence, EvidenceKind};
 pub use features::CommonFeature;
 pub use figures::{Figure, MEASURED_RUNS_MAX, RunFigures};
 pub use loose_ends::OverlongRun;
-pub use read::{Reader, ResultsError};
+#[cfg(any(test, feature = "cli"))]
+pub use read::Reader;
 
 use core::num::NonZeroU8;
 use loose_ends::LooseEnds;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::Reach;
+use seaworthy_record::text::json::value_of;
 use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Scenario;
 use serde::{Deserialize, Serialize};
@@ -202,7 +207,7 @@ impl Campaign {
 
 /// Returns the names of the fields that differ between two scenarios, in backquotes.
 fn other_fields(one: Option<&Scenario>, other: Option<&Scenario>) -> Vec<String> {
-    let fields = |scenario| match serde_json::to_value(scenario).expect("a scenario has a JSON form") {
+    let fields = |scenario| match value_of(&scenario) {
         Value::Object(fields) => fields,
         _ => Map::new(),
     };

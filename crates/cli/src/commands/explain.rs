@@ -21,6 +21,7 @@ use seaworthy_failure::shrink::DiskTrial;
 use seaworthy_failure::words::{counted, full_seed_of, shown};
 use seaworthy_outcome::{Outcome, Verdict, some_names};
 use seaworthy_record::text::escaped;
+use seaworthy_record::text::json::value_of;
 use seaworthy_record::violation::Violation;
 use seaworthy_runner::Unavailable;
 use seaworthy_scenario::{Scenario, Seed};
@@ -202,7 +203,7 @@ impl Explained<'_> {
             "schema_version": report::SCHEMA_VERSION,
             "capsule": self.capsule.map(Path::to_string_lossy),
             "is_minimal": self.is_minimal,
-            "scenario": self.scenario,
+            "scenario": value_of(self.scenario),
             "violation": self.violation,
             "events": self.explanation.listed.iter().map(event).collect::<Vec<_>>(),
             "details": self.explanation.details,

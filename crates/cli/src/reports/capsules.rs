@@ -8,6 +8,7 @@ use seaworthy_failure::capsule::{
 use seaworthy_failure::report::{self, Replay};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_outcome::Outcome;
+use seaworthy_record::text::json::value_of;
 use seaworthy_scenario::{Scenario, Seed};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -54,7 +55,7 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
             about["milder_disk"] = json!(trial);
         }
         if path.is_none() {
-            about["scenario"] = json!(reproduction.scenario);
+            about["scenario"] = value_of(&reproduction.scenario);
         }
         about
     });
@@ -65,7 +66,7 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
         "implementation": capsule.scenario.implementation,
         "signature": capsule.signature,
         "size": capsule.size,
-        "story": reproduction,
+        "story": value_of(&reproduction),
     });
     if let Some(files) = path.and_then(stored_files) {
         about["stored_files"] = json!(files.to_string_lossy());

@@ -44,6 +44,7 @@ use crate::shrink::{
 use basis::Basis;
 use schedule::Rerun;
 use seaworthy_outcome::{LoadedFiles, Outcome};
+use seaworthy_record::text::json::indented;
 use seaworthy_record::violation::{Signature, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Unavailable};
@@ -293,7 +294,7 @@ impl Capsule {
     /// Never: every field has a JSON form.
     #[must_use]
     pub fn to_json(&self) -> String {
-        let mut text = serde_json::to_string_pretty(self).expect("text, numbers, lists and objects only");
+        let mut text = indented(self);
         text.push('\n');
         text
     }

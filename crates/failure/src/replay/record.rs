@@ -6,6 +6,7 @@ use crate::report::page::keeper;
 use crate::report::{Likelihood, Sentences};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::text::json::value_of;
 use seaworthy_runner::Unavailable;
 use seaworthy_scenario::Seed;
 use seaworthy_view::{Keeper, Kept};
@@ -67,7 +68,7 @@ impl RecordedRun {
     ) -> Result<Self, Unavailable> {
         let Subject { scenario, seed, limits, .. } = subject;
         let trace = trace.map(|file| {
-            let about = json!({ "scenario": scenario, "seed": Seed(*seed).to_string() });
+            let about = json!({ "scenario": value_of(scenario), "seed": Seed(*seed).to_string() });
             let header = Header::of::<seaworthy_runner::adapter::AnyProcess>(scenario.nodes, about);
             TraceWriter::new(BufWriter::new(file), &header)
         });

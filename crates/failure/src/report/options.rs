@@ -1,13 +1,14 @@
 //! The options of a scenario that a reader of its report needs.
 
+use seaworthy_record::text::json::value_of;
 use seaworthy_scenario::Scenario;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Returns the timeouts, and the options that differ from their defaults. A minimal reproduction has only
 /// those that it needs.
 pub(super) fn options(scenario: &Scenario) -> Vec<String> {
-    let own = json!(scenario);
-    let usual = json!(Scenario::new("usual", scenario.nodes));
+    let own = value_of(scenario);
+    let usual = value_of(&Scenario::new("usual", scenario.nodes));
     let is_needed = |name: &str| {
         ["election_timeout", "heartbeat"].contains(&name)
             || name == "clock_drift_max" && scenario.raft.lease_reads

@@ -51,6 +51,7 @@ pub type Record = sim_core::Record<MessageFacts, Note>;
 /// # Errors
 ///
 /// If the text is no such line.
+#[cfg(feature = "readers")]
 pub fn parse_line(text: &[u8]) -> serde_json::Result<sim_core::trace::Line<Record>> {
     serde_json::from_slice(text)
 }

@@ -1,9 +1,11 @@
 //! Text for terminals: escapes untrusted text, measures and breaks lines, reads files and shows their errors.
+//! `json` lays out the text of a value.
 //!
 //! Must not depend on the rest of this crate.
 
 pub mod diagnostics;
 pub mod file;
+pub mod json;
 
 use core::ops::RangeInclusive;
 use std::borrow::Cow;

@@ -32,6 +32,7 @@ use crate::test_code::{AttachedTest, Attachments, TestCode};
 use core::fmt;
 use schemars::JsonSchema;
 use seaworthy_kv::Workload;
+use seaworthy_record::text::json::indented;
 use seaworthy_record::violation::Property;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
@@ -328,10 +329,7 @@ impl Scenario {
     /// Never: every value of a scenario has a JSON form.
     #[must_use]
     pub fn to_json(&self) -> String {
-        let mut text =
-            serde_json::to_string_pretty(self).expect("scenarios hold text, numbers, lists and objects only");
-        text.push('\n');
-        text
+        indented(self) + "\n"
     }
 }
 

@@ -2,7 +2,8 @@
 
 use super::LibraryFile;
 use super::words::{alternatives, fields, properties, referred};
-use seaworthy_scenario::{Predicate, Step, one_line, shortest};
+use seaworthy_record::text::json::one_line;
+use seaworthy_scenario::{Predicate, Step, shortest};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;

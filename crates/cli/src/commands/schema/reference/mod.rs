@@ -12,7 +12,8 @@ mod words;
 
 use examples::Examples;
 use groups::{Group, title};
-use seaworthy_scenario::{Predicate, STEP_GROUPS, Scenario, Step, documented_schema, one_line, shortest};
+use seaworthy_record::text::json::one_line;
+use seaworthy_scenario::{Predicate, STEP_GROUPS, Scenario, Step, documented_schema, shortest};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use words::{
