@@ -38,11 +38,13 @@
 //! | `node_key.rs`, `signed.rs`, `texts.rs`, `wildcard.rs` | node numbers as keys, drifts, sets of texts, patterns |
 //! | `form.rs`, `defaults.rs`, `schema.rs`, `write.rs` | JSON forms, defaults, the schema, and the writing of a file |
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
+//! | `tree/` | passes a syntax tree to serde, and finds the first value that does not fit |
 //! | `read/` | reads a file, and reports errors with positions and advice |
 //! | `path.rs`, `words.rs` | the position of a value, and the words in errors |
 //! | `adapt/` | adapts a scenario to what an implementation can do |
 //! | `migrate.rs` | the old spellings of stored files |
 //! | `unused/` | finds the keys that have no effect |
+//! | `project/` | the keys of the project file as they are written, with the feature `project` |
 //!
 //! `seaworthy-runner` says how to add a step, a predicate or a drill.
 
@@ -64,6 +66,8 @@ mod network;
 mod node_key;
 mod path;
 mod program;
+#[cfg(feature = "project")]
+pub mod project;
 mod raft;
 mod read;
 mod resolved;
@@ -77,6 +81,7 @@ mod storage;
 mod target;
 mod test_code;
 mod texts;
+mod tree;
 mod unused;
 mod wildcard;
 mod words;
@@ -135,4 +140,4 @@ pub use test_code::TestCode;
 pub use test_code::{AttachedTest, Attachments, SimplerCalls};
 pub use texts::Texts;
 pub use unused::{RaftKey, changed_fields};
-pub use write::{FIELD_ORDER, one_line};
+pub use write::FIELD_ORDER;
