@@ -79,8 +79,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=go");
     fs::write(directory.join("go_module.rs"), embed("go", go_name)?)?;
 
+    let schema = r#"include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/scenario.schema.json"))"#;
     let bundle = format!(
-        "Bundle {{ sources: {sources:?}, examples: crate::EXAMPLES, templates: TEMPLATES, \
+        "Bundle {{ sources: {sources:?}, examples: crate::EXAMPLES, schema: {schema}, templates: TEMPLATES, \
          manual: {manual}, go_module: GO_MODULE }}"
     );
     Ok(fs::write(directory.join("bundle.rs"), bundle)?)

@@ -73,10 +73,7 @@ fn init_writes_a_scenario_that_passes_with_its_schema_and_replaces_nothing() {
     printed(&directory, "init --from example:disk/wiped", 0);
     assert!(printed(&directory, "run scenarios --seeds 0..30", 0).contains("2 scenarios passed"));
     let read = |name: &str| fs::read_to_string(directory.join("scenarios").join(name)).unwrap();
-    assert_eq!(
-        serde_json::from_str::<Value>(&read("scenario.schema.json")).unwrap(),
-        seaworthy_scenario::schema()
-    );
+    assert_eq!(read("scenario.schema.json"), include_str!("../../scenarios/scenario.schema.json"));
     assert!(
         ["first.jsonc", "wiped.jsonc"]
             .iter()

@@ -1,4 +1,5 @@
-//! The files that come with the program: the example scenarios, the templates, the manual and the Go module.
+//! The files that come with the program: the example scenarios and their schema, the templates, the manual
+//! and the Go module.
 //!
 //! They lie at the top of the repository, and a package contains only files below its own directory. So the
 //! package `seaworthy` has them, and passes a [`Bundle`] to [`run`](crate::run).
@@ -17,6 +18,8 @@ pub struct Bundle {
     pub sources: &'static str,
     /// The JSON files in `scenarios/`, except the schema.
     pub examples: Files,
+    /// The JSON schema of scenario files, `scenarios/scenario.schema.json`.
+    pub schema: &'static str,
     /// The files in `templates/`.
     pub templates: Files,
     /// The pages in `docs/`. `None` reads them from the sources, so that a changed page needs no build.
@@ -95,6 +98,7 @@ mod tests {
     const CHECKOUT: Bundle = Bundle {
         sources: concat!(env!("CARGO_MANIFEST_DIR"), "/../.."),
         examples: &[],
+        schema: "",
         templates: &[],
         manual: None,
         go_module: &[],

@@ -2,22 +2,22 @@
 //!
 //! Defines the fields and their limits. Must not know how a client performs its operations.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// What the clients do. Each client performs one operation at a time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Workload {
     /// The number of clients, 1 to 1000. Default 4.
-    #[schemars(range(min = 1, max = 1_000))]
+    #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 1_000)))]
     pub clients: u16,
     /// The number of operations that each client performs, 1 to 1000000. Default 100.
-    #[schemars(range(min = 1, max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 1_000_000)))]
     pub operations: u32,
     /// The number of keys, 1 to 10000. All are equally likely. Default 5.
-    #[schemars(range(min = 1, max = 10_000))]
+    #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 10_000)))]
     pub keys: u32,
     /// How often each kind of operation occurs. By default, there are 4 gets to 3 puts, 2 compare-and-sets
     /// and 2 appends.
@@ -35,7 +35,7 @@ pub struct Workload {
     pub start: Span,
     /// Further operations for a server. Those that its client lacks are skipped.
     #[serde(skip_serializing_if = "ServerWork::is_none")]
-    #[schemars(extend("examples" = [{"transaction": 3, "watches": 2}]))]
+    #[cfg_attr(feature = "schema", schemars(extend("examples" = [{"transaction": 3, "watches": 2}])))]
     pub server: ServerWork,
 }
 
@@ -58,32 +58,33 @@ impl Default for Workload {
 
 /// How often each kind of operation occurs, relative to the others, 0 to 1000000. A kind that is left out
 /// never occurs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Mix {
     /// Reads a key. `reads` sets how.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub get: u32,
     /// Sets the value of a key.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub put: u32,
     /// Sets the value of a key if the key still has the value that the client last saw (compare-and-set).
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub cas: u32,
     /// Appends to the value of a key.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub append: u32,
     /// Removes a key.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub delete: u32,
     /// Sets a key to the empty value. All other writes have values that differ from each other.
     #[serde(default, skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub put_empty: u32,
 }
 
@@ -106,28 +107,29 @@ impl Mix {
 
 /// How often each kind of read is used for gets, relative to the others, 0 to 1000000. A kind that is left
 /// out is never used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct ReadMix {
     /// Through the log, like a write.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub log: u32,
     /// From the leader, after a majority has confirmed that it leads.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub read_index: u32,
     /// From the leader, without a confirmation while its lease is valid.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub lease: u32,
     /// From any server, after it has caught up with the leader's commit index.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub follower: u32,
     /// From any server at once. It may be stale, so linearizability leaves it out.
     #[serde(default)]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub local: u32,
 }
 
@@ -146,44 +148,45 @@ impl ReadMix {
 
 /// What only the clients of a server do. `transaction`, `range`, `range_at`, `lease` and `permission` are
 /// weights, like those of `mix`. A field that is left out is 0.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct ServerWork {
     /// Reads all keys with a prefix.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub range: u32,
     /// Reads all keys with a prefix as they were at an earlier revision.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub range_at: u32,
     /// Reads, compares and writes several of the keys `t0` to `t3` at once.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub transaction: u32,
     /// Writes a key with a lease, reads such a key, or renews or revokes a lease.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub lease: u32,
     /// Grants, withdraws or uses the permission of a user.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_000_000)))]
     pub permission: u32,
     /// The number of short watches that each client keeps open, from past and future positions. At most 16.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 16))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 16)))]
     pub watches: u32,
     /// How long half of the `watches` wait after each event.
     #[serde(skip_serializing_if = "is_zero")]
     pub watch_pause: Span,
     /// How often a write with an unknown outcome is sent again with the same identifier. At most 10.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 10))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 10)))]
     pub retries: u32,
     /// The most bytes in a large value, at most 1048576. A quarter of the writes are large, until a run has
     /// written 3 MiB.
     #[serde(skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_048_576))]
+    #[cfg_attr(feature = "schema", schemars(range(max = 1_048_576)))]
     pub value_size: u32,
     /// The longest time for which a slow consumer holds a message before it acknowledges. All clients but
     /// the first then hold a third of their messages. Some of the other messages stay unacknowledged.

@@ -1,11 +1,11 @@
 //! Expected answers of nodes to requests.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The expected answer of a node to a command, a configuration change or a leadership transfer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Answer {
     /// It accepts the request.
     Accepted,

@@ -2,16 +2,16 @@
 
 use crate::form::{read_forms, schema};
 use crate::name::Name;
-use crate::shorthand::{or, shorthand};
+use crate::shorthand::shorthand;
 use core::fmt;
-use schemars::JsonSchema;
 use serde::de::Error;
 use serde::{Deserialize, Serialize, Serializer};
 
 /// A number of nodes: exact, or an object with bounds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "Count", transform = count_number)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Count", transform = crate::transforms::or_count))]
 pub struct Count {
     /// At least this many.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -21,7 +21,7 @@ pub struct Count {
     pub at_most: Option<u64>,
     /// Exactly this many.
     #[serde(alias = "exactly", skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("also" = "exactly"))]
+    #[cfg_attr(test, schemars(extend("also" = "exactly")))]
     pub equals: Option<u64>,
 }
 
@@ -35,10 +35,6 @@ shorthand!(
         _ => None,
     }
 );
-
-fn count_number(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "type": "integer", "minimum": 0 }));
-}
 
 impl Count {
     /// Returns the bound `exactly count`.

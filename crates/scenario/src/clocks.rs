@@ -2,14 +2,14 @@
 
 use crate::signed::{Drift, Jump};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::{Ratio, Span};
 
 /// An alternating rate: faster than true time by `amplitude` for the first half of each period, slower by as
 /// much for the second.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Periodic {
     /// The deviation in both directions, at most 50%.
     pub amplitude: Ratio,
@@ -19,8 +19,9 @@ pub struct Periodic {
 
 /// The clock of one node, which also drives its timers. At least one field is required. `drift` and
 /// `periodic` cannot be combined.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ClockOptions {
     /// How much faster than true time it runs, from -50% (slower) to 50%.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -35,8 +36,9 @@ pub struct ClockOptions {
 
 /// Changes the rate of clocks, or makes them jump. At least one change is required. `drift` and `periodic`
 /// cannot be combined.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SetClock {
     /// The nodes.
     pub nodes: Target,

@@ -1,15 +1,15 @@
 //! The drills that check service after the liveness check.
 
 use core::fmt;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 macro_rules! drills {
     ($($(#[$doc:meta])+ $drill:ident $name:literal;)+) => {
         /// Something that happens to a healthy cluster every day. The leader must stay unless the drill
         /// replaces it, and all members must catch up afterwards.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
         pub enum Drill {
             /// All of the following, in this order.
             All,

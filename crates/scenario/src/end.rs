@@ -1,15 +1,15 @@
 //! How a scenario ends: what is healed, and the liveness check.
 
 use crate::drill::Drill;
-use crate::shorthand::{or_word, tagged};
-use schemars::JsonSchema;
+use crate::shorthand::tagged;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// How a scenario ends.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", rename_all = "snake_case")]
-#[schemars(rename = "End", transform = live_word)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "End", transform = crate::transforms::or_live))]
 pub enum End {
     /// All faults are undone; then the cluster must elect a leader, commit and converge.
     Live(Live),
@@ -19,10 +19,6 @@ pub enum End {
 
 tagged!(End, "\"live\", {\"live\": {\"within\": \"20s\"}} or {\"stop\": \"the reason\"}");
 
-fn live_word(schema: &mut schemars::Schema) {
-    or_word(schema, &["live"]);
-}
-
 impl Default for End {
     fn default() -> Self {
         Self::Live(Live::default())
@@ -31,8 +27,9 @@ impl Default for End {
 
 /// The liveness check. It heals the nodes of `core`, which restarts crashed nodes and resumes paused ones.
 /// These nodes must then elect a leader, commit a command and converge.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Live {
     /// The nodes that must make progress: `all` (default), or `quorum`.
     #[serde(skip_serializing_if = "Core::is_all")]
@@ -47,7 +44,7 @@ pub struct Live {
     /// repair a stalled cluster. It applies once the leader has an entry of its own term. Servers ignore it.
     /// Default: false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     pub agree_first: bool,
     /// Whether the cluster must then serve each kind of request that its nodes declare: reads, a forwarded
     /// command, membership changes, and a transfer. Servers ignore it. Default: false.
@@ -56,17 +53,17 @@ pub struct Live {
     /// Whether a server gets the brief check, as in most random runs. It still finds lost writes, nodes that
     /// do not serve and replicas that differ, but repeats fewer calls. Default: false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     pub brief: bool,
     /// Whether the first bare quorum of a server must serve under load for many election timeouts, and must
     /// serve each kind of call that has worked before. It needs `"core": "quorum"`. Default: false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     pub sustained: bool,
     /// How many of its queued calls each client of `call` steps still makes after the healing. It drops the
     /// later ones, unless one of its calls has `expect`. Default: all.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [2]))]
+    #[cfg_attr(test, schemars(extend("examples" = [2])))]
     pub queued_calls_max: Option<u32>,
     /// The drills that check service after the liveness check, at most 100. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -74,9 +71,10 @@ pub struct Live {
 }
 
 /// The nodes that are healed and must make progress.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", rename_all = "snake_case")]
-#[schemars(rename = "Core", transform = quorum_word)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Core", transform = crate::transforms::or_quorum))]
 pub enum Core {
     /// All nodes: every fault is undone.
     #[default]
@@ -94,13 +92,10 @@ impl Core {
     }
 }
 
-fn quorum_word(schema: &mut schemars::Schema) {
-    or_word(schema, &["quorum"]);
-}
-
 /// A quorum that is healed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Quorum {
     /// Which links within the quorum are healed: `full` (default), `bridge`, `chain`, `ring`,
     /// `one_way_extras`, or `any`. The quorum of a server always gets all its links.
@@ -108,8 +103,9 @@ pub struct Quorum {
 }
 
 /// The links of a healed quorum that carry messages. All others stay broken.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Connectivity {
     /// Between all pairs of nodes in the quorum.
     #[default]

@@ -2,8 +2,6 @@
 
 pub(crate) use sim_core::text::{read as read_text, with_expected};
 
-use schemars::{Schema, json_schema};
-
 /// Implements `Deserialize` from one conversion for each form that a type accepts: `null`, `number`, `text`,
 /// `list` or `object`. Any other form is an error that says what was `$expected`.
 ///
@@ -68,13 +66,25 @@ macro_rules! as_text {
     };
 }
 
-/// Implements `JsonSchema` with a JSON object, which may use the generator for the schemas of other types.
+/// Implements `JsonSchema` in tests, with a JSON object that may use the generator for the schemas of other
+/// types. An `inline` type gets no definition of its own.
 macro_rules! schema {
     ($type:ident, $json:tt) => {
         $crate::form::schema!($type, |_| $json);
     };
     ($type:ident, |$generator:pat_param| $json:tt) => {
+        $crate::form::schema!(@impl $type, false, |$generator| $json);
+    };
+    (inline $type:ident, $json:tt) => {
+        $crate::form::schema!(@impl $type, true, |_| $json);
+    };
+    (@impl $type:ident, $is_inline:literal, |$generator:pat_param| $json:tt) => {
+        #[cfg(test)]
         impl schemars::JsonSchema for $type {
+            fn inline_schema() -> bool {
+                $is_inline
+            }
+
             fn schema_name() -> std::borrow::Cow<'static, str> {
                 stringify!($type).into()
             }
@@ -87,15 +97,3 @@ macro_rules! schema {
 }
 
 pub(crate) use {as_text, read_forms, schema};
-
-/// Returns the schema of an object in which these fields are there, and not null.
-pub(crate) fn given(fields: &[&str]) -> Schema {
-    let nulls: Vec<Schema> =
-        fields.iter().map(|field| json_schema!({ "properties": { *field: { "const": null } } })).collect();
-    json_schema!({ "required": fields, "not": { "anyOf": nulls } })
-}
-
-/// Returns the schema of a text that matches `pattern`.
-pub(crate) fn text_form(pattern: &str) -> Schema {
-    json_schema!({ "type": "string", "pattern": pattern })
-}

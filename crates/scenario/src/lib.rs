@@ -22,8 +22,10 @@
 //! ```
 //!
 //! Every field of the file is a field of a type here, with the same name and documentation. [`Step`] has all
-//! steps, [`Predicate`] all conditions, [`Target`] all ways to name nodes, and [`schema()`] the JSON schema
-//! for editors.
+//! steps, [`Predicate`] all conditions, and [`Target`] all ways to name nodes.
+//!
+//! A test generates the JSON schema for editors, `scenarios/scenario.schema.json`, from these types. They
+//! implement `JsonSchema` only under `cfg(test)`, because that code takes seconds to compile.
 //!
 //! # Source files
 //!
@@ -36,7 +38,8 @@
 //! | `steps/`, `target/` | the language: steps with their checks, `predicate/`, and the ways to name nodes |
 //! | `answer.rs`, `bounds.rs`, `message_kind.rs`, `name.rs` | the values in steps and predicates |
 //! | `node_key.rs`, `signed.rs`, `texts.rs`, `wildcard.rs` | node numbers as keys, drifts, sets of texts, patterns |
-//! | `form.rs`, `defaults.rs`, `schema.rs`, `write.rs` | JSON forms, defaults, the schema, and the writing of a file |
+//! | `form.rs`, `defaults.rs`, `write.rs` | JSON forms, defaults, and the writing of a file |
+//! | `schema.rs`, `transforms.rs` | generate the schema, in tests |
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
 //! | `read/` | reads a file, and reports errors with positions and advice |
 //! | `path.rs`, `words.rs` | the position of a value, and the words in errors |
@@ -67,6 +70,7 @@ mod program;
 mod raft;
 mod read;
 mod resolved;
+#[cfg(test)]
 mod schema;
 mod seed;
 mod shortest;
@@ -77,6 +81,8 @@ mod storage;
 mod target;
 mod test_code;
 mod texts;
+#[cfg(test)]
+mod transforms;
 mod unused;
 mod wildcard;
 mod words;
@@ -101,7 +107,6 @@ pub use read::{
     DocumentError, ExtraCheck, Spelling, document, index_of_step, line_of_step, parse_document, without_mark,
 };
 pub use resolved::resolved;
-pub use schema::{ALSO_KEYWORD, documented_schema, schema};
 pub use steps::STEP_GROUPS;
 pub use steps::checker::Finding;
 pub use steps::checker::SPAN_MAX;

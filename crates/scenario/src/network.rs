@@ -1,13 +1,13 @@
 //! How links treat messages.
 
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::{Bandwidth, Latency, LinkQuality, Ratio, Span};
 
 /// How links treat messages when the scenario begins.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct NetworkOptions {
     /// The latency of each message, one way. Default 1ms to 5ms.
     pub latency: Latency,
@@ -75,8 +75,9 @@ pub fn link_in_words(quality: &LinkQuality) -> String {
 }
 
 /// How some links differ. Absent options stay as they were.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LinkRule {
     /// The senders. In `network.links`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or
     /// lists of these.

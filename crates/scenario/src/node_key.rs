@@ -1,8 +1,7 @@
 //! Node numbers as keys of objects.
 
-use crate::form::{as_text, text_form};
+use crate::form::{as_text, schema};
 use crate::words::in_one_line;
-use schemars::JsonSchema;
 
 /// A node number as the key of an object: `"2"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -31,16 +30,4 @@ impl core::str::FromStr for NodeKey {
 
 as_text!(NodeKey, "the number of a node as text, such as \"2\"");
 
-impl JsonSchema for NodeKey {
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "NodeKey".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        text_form("^(0|[1-9][0-9]{0,2})$")
-    }
-}
+schema!(inline NodeKey, { "type": "string", "pattern": "^(0|[1-9][0-9]{0,2})$" });

@@ -1,24 +1,25 @@
 //! The options of nodes that are whole programs.
 
+use crate::form::schema;
 use core::fmt;
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserializer, Error, Visitor};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// A node's own settings, and the options of Go programs and servers. A node that has no such settings or
 /// options ignores them.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ProgramOptions {
     /// The time after which a call without a reply fails. Default: the shortest election timeout.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub call_timeout: Option<Span>,
     /// The node's own settings, which the command `nodes` lists. Default: the first value of each.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "settings")]
-    #[schemars(with = "BTreeMap<String, SettingText>", extend("examples" = [{"pipelining": "off"}]))]
+    #[cfg_attr(test, schemars(with = "BTreeMap<String, SettingText>"))]
+    #[cfg_attr(test, schemars(extend("examples" = [{"pipelining": "off"}])))]
     pub settings: BTreeMap<String, String>,
     /// Whether the steps begin as soon as the servers start, during cluster bootstrap. The first
     /// `start_clients` or `call` then waits for the cluster's first write, and the workload starts only with
@@ -26,7 +27,7 @@ pub struct ProgramOptions {
     /// in that time fails the run if the cluster serves later. Default: the steps begin after the cluster's
     /// first write.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     pub while_forming: bool,
     /// The least time for which a thread of a Linux server waits if it only polls: it has done nothing but
     /// wait while several of its short timeouts have passed. This makes idle time cheaper. Default: every
@@ -36,12 +37,12 @@ pub struct ProgramOptions {
     /// Whether a Linux server may use only one of its two cores, as under `taskset`. Most runtimes then start
     /// fewer threads, and make fewer system calls. Default: it may use both.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     pub one_core: bool,
     /// How many voters of a server stay down in a bare quorum, unless its configuration has
     /// `fault_tolerance`. Default: a minority.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [1]))]
+    #[cfg_attr(test, schemars(extend("examples" = [1])))]
     pub fault_tolerance: Option<u16>,
 }
 
@@ -113,16 +114,4 @@ impl<'de> Visitor<'de> for SettingVisitor {
     }
 }
 
-impl JsonSchema for SettingText {
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn schema_name() -> Cow<'static, str> {
-        "SettingText".into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({ "anyOf": [{ "type": "string" }, { "type": "number" }, { "type": "boolean" }] })
-    }
-}
+schema!(inline SettingText, { "anyOf": [{ "type": "string" }, { "type": "number" }, { "type": "boolean" }] });

@@ -1,42 +1,57 @@
-//! The JSON schema of scenario files, generated from the types that read them.
+//! Generates the JSON schema of scenario files from the types that read them.
+//!
+//! The program contains the committed file, and writes the scenario reference from it.
 
 use crate::document::Scenario;
 use schemars::Schema;
 use schemars::transform::{RecursiveTransform, Transform};
 use serde_json::{Map, Value, json};
 
-/// A keyword of a field in [`documented_schema`]: its other name.
-pub const ALSO_KEYWORD: &str = "also";
+/// The committed schema.
+const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/scenario.schema.json");
 
-/// A keyword of a field there: the definition whose variants may take its place (`inline.rs`).
+/// Our keyword for the other name of a field.
+const ALSO: &str = "also";
+
+/// Our keyword for the definition whose variants may take the place of a field (`inline.rs`).
 const INLINE: &str = "inline";
 
-/// Returns the JSON schema (draft 2020-12) of scenario files, for editors and other tools.
-#[must_use]
-pub fn schema() -> Value {
-    let documented = documented_schema();
-    let definitions = documented["$defs"].clone();
-    let mut schema = Schema::try_from(documented).expect("a schema is an object");
+#[test]
+fn the_committed_schema_is_current() {
+    let generated = format!("{:#}\n", schema());
+    let read = || std::fs::read_to_string(FILE).expect("the schema is committed");
+    if read() != generated && std::env::var_os("SEAWORTHY_BLESS").is_some() {
+        std::fs::write(FILE, &generated).expect("the file can be written");
+    }
+
+    let committed = read();
+    let difference = committed.lines().zip(generated.lines()).find(|(old, new)| old != new);
+    assert!(
+        committed == generated,
+        "scenarios/scenario.schema.json is out of date ({difference:?}). Regenerate it:\n    \
+         SEAWORTHY_BLESS=1 cargo test --lib the_committed_schema"
+    );
+}
+
+/// Returns the JSON schema (draft 2020-12) of scenario files.
+fn schema() -> Value {
+    let mut schema = schemars::schema_for!(Scenario);
+    RecursiveTransform(limit).transform(&mut schema);
+    RecursiveTransform(join_lines).transform(&mut schema);
+
+    let definitions = schema.as_value()["$defs"].clone();
     RecursiveTransform(|object: &mut Schema| add_other_names(object, &definitions)).transform(&mut schema);
     schema.to_value()
 }
 
-/// Returns the schema with one name for each field, from which the reference is written.
-#[must_use]
-pub fn documented_schema() -> Value {
-    let mut schema = schemars::schema_for!(Scenario);
-    RecursiveTransform(limit).transform(&mut schema);
-    RecursiveTransform(join_lines).transform(&mut schema);
-    schema.to_value()
-}
-
-/// Lets an object have each field under one of its names.
+/// Lets an object have each field under one of its names. The reference reads the names from the rules
+/// in `allOf`, where the regular name comes first.
 fn add_other_names(object: &mut Schema, definitions: &Value) {
     let Some(Value::Object(fields)) = object.get_mut("properties") else { return };
     let mut others: Vec<(String, Map<String, Value>)> = Vec::new();
     for (name, field) in fields.iter_mut() {
         let Value::Object(field) = field else { continue };
-        if let Some(Value::String(other)) = field.remove(ALSO_KEYWORD) {
+        if let Some(Value::String(other)) = field.remove(ALSO) {
             others.push((name.clone(), Map::from_iter([(other, field.clone().into())])));
         } else if let Some(Value::String(definition)) = field.remove(INLINE) {
             others.push((name.clone(), variants(&definitions[definition])));

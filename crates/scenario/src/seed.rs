@@ -1,6 +1,6 @@
 //! The seed of a run.
 
-use crate::form::{read_forms, schema, text_form};
+use crate::form::{read_forms, schema};
 use crate::words::in_one_line;
 use core::fmt;
 use core::str::FromStr;
@@ -62,7 +62,7 @@ schema!(Seed, {
     "description": "The seed of a run: decimal, hexadecimal with 0x, or a 40-digit git hash (its first 16 \
                     digits count). Numbers above 2^53 must be text.",
     "anyOf": [
-        text_form("^(0x[0-9a-fA-F]{1,16}|[0-9]{1,20}|[0-9a-fA-F]{40})$"),
+        { "type": "string", "pattern": "^(0x[0-9a-fA-F]{1,16}|[0-9]{1,20}|[0-9a-fA-F]{40})$" },
         { "type": "integer", "minimum": 0, "maximum": NUMBER_MAX },
     ],
 });

@@ -269,22 +269,6 @@ read_forms!(
     object = |map| NoFields::deserialize(MapAccessDeserializer::new(map)).map(|NoFields {}| Nothing),
 );
 
-/// Makes the schema of a full form accept `short` too, with the description outside.
-pub(crate) fn or(schema: &mut schemars::Schema, short: &serde_json::Value) {
-    let mut full = core::mem::take(schema).to_value();
-    let description = full.as_object_mut().and_then(|object| object.remove("description"));
-    let mut either = schemars::json_schema!({ "anyOf": [short, full] });
-    if let Some(description) = description {
-        either.insert("description".to_owned(), description);
-    }
-    *schema = either;
-}
-
-/// Applies [`or`] to an enum whose variants may be written as a bare word.
-pub(crate) fn or_word(schema: &mut schemars::Schema, words: &[&str]) {
-    or(schema, &serde_json::json!({ "enum": words }));
-}
-
 /// An object with one entry, whose key has already been read.
 pub(crate) struct KnownVariant<'a, D> {
     key: Option<&'a str>,

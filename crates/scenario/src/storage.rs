@@ -1,14 +1,14 @@
 //! How disks behave.
 
 use crate::node_key::NodeKey;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::{Bandwidth, Latency, Span};
 use std::collections::BTreeMap;
 
 /// Which writes that are not durable survive a crash. Durable writes always do.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Keep {
     /// Nothing.
     #[default]
@@ -21,8 +21,9 @@ pub enum Keep {
 
 /// The order in which changes to the files of a Go program or a server survive a crash. Other nodes have no
 /// directories.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Journal {
     /// No order, as POSIX allows: a removed file can return although a later change of another file was
     /// synced.
@@ -42,8 +43,9 @@ impl Journal {
 }
 
 /// How disks treat writes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct StorageOptions {
     /// How long a write takes to become durable. Default 100us to 1ms.
     pub write: Latency,
@@ -58,12 +60,12 @@ pub struct StorageOptions {
     #[serde(skip_serializing_if = "Journal::is_none")]
     pub journal: Journal,
     /// The capacity of a disk in bytes, at least 1; writes that do not fit fail. Absent: no limit.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<u64>,
     /// How fast a disk writes. The time for the bytes of a write is added to `write`. Default unlimited.
     #[serde(skip_serializing_if = "Bandwidth::is_unlimited")]
-    #[schemars(extend("examples" = ["100MB/s"]))]
+    #[cfg_attr(test, schemars(extend("examples" = ["100MB/s"])))]
     pub bandwidth: Bandwidth,
     /// Disks that differ, by node number: `{"3": {"write": {"constant": "20ms"}}}`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -104,8 +106,9 @@ impl StorageOptions {
 }
 
 /// The disk of one node. Absent options are as in `storage`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DiskOptions {
     /// How long a write takes to become durable.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -123,7 +126,7 @@ pub struct DiskOptions {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub journal: Option<Journal>,
     /// Its capacity in bytes, at least 1.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<u64>,
     /// How fast it writes.

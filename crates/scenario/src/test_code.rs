@@ -3,14 +3,14 @@
 use crate::steps::Operation;
 use core::any::Any;
 use core::panic::{RefUnwindSafe, UnwindSafe};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The code of a Rust test that the scenario needs.
 /// Without that code the scenario is refused, because it would pass unchecked.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TestCode {
     /// Whether the nodes run the test's state machine. Default false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
@@ -21,7 +21,7 @@ pub struct TestCode {
     pub model: bool,
     /// The names of the test's invariants. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["no account is overdrawn"]]))]
+    #[cfg_attr(test, schemars(extend("examples" = [["no account is overdrawn"]])))]
     pub invariants: Vec<String>,
 }
 

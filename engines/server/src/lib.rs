@@ -78,10 +78,10 @@
 //!    `go/client/lines_test.go`. Test its check in `outside/tests/`. In `tests/it/servers/raft_store/`, add
 //!    the operation to the server and its client, a bug that only it finds to `server/switches.h`, and a
 //!    scenario to `cases/`.
-//! 7. **Run `SEAWORTHY_BLESS=1 cargo gate -- --include-ignored`**. It writes the reference pages, the schema
-//!    and the expected reports, and fails at the tests that list all operations or weights. The row's comment
-//!    becomes the operation's text in the manual. Add a line to `CHANGELOG.md`, and describe a new rule and
-//!    its limits in `docs/server-checks.md`.
+//! 7. **Run `SEAWORTHY_BLESS=1 cargo gate -- --include-ignored` twice**. It writes the schema, the
+//!    reference pages and the expected reports, and fails at the tests that list all operations or weights.
+//!    The row's comment becomes the operation's text in the manual. Add a line to `CHANGELOG.md`, and
+//!    describe a new rule and its limits in `docs/server-checks.md`.
 //!
 //! A new field of a task is a `TaskField` in `crates/node/src/operations/mod.rs`, and the Rust library reads
 //! it in `crates/client/src/protocol.rs`. The engines change only for a new kind of [`Argument`] or of

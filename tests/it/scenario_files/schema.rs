@@ -1,12 +1,17 @@
-//! The JSON schema of scenarios: it is current, complete, and agrees with the reader.
+//! The JSON schema of scenarios: it is complete, and agrees with the reader.
 
 use super::sites;
-use crate::support::{assert_current, program, text};
+use crate::support::{program, text};
 use regex::Regex;
-use seaworthy_scenario::{Scenario, Spelling, document, schema};
+use seaworthy_scenario::{Scenario, Spelling, document};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
+
+/// Returns the committed schema. A test of `seaworthy-scenario` checks that it is current.
+pub(super) fn schema() -> Value {
+    serde_json::from_str(include_str!("../../../scenarios/scenario.schema.json")).expect("it is JSON")
+}
 
 /// Returns whether `value` matches `schema`. Panics on keywords that our schema does not use yet, so that
 /// none is ignored.
@@ -121,14 +126,6 @@ fn has_type(name: &Value, value: &Value) -> bool {
 
 fn is_valid(value: &Value) -> bool {
     Scenario::parse("schema.json", &value.to_string()).is_ok()
-}
-
-#[test]
-fn the_committed_schema_is_current() {
-    assert_current(
-        "scenarios/scenario.schema.json",
-        &(serde_json::to_string_pretty(&schema()).unwrap() + "\n"),
-    );
 }
 
 #[test]

@@ -1,10 +1,10 @@
 //! Short forms and other names of fields: they mean the same as the full forms, and the examples use them.
 
-use super::schema::matches_schema;
+use super::schema::{matches_schema, schema};
 use crate::support::{assert_current, directory_with, printed};
 use crate::tidy::texts;
 use seaworthy_fuzz::{Strategy, draw_by};
-use seaworthy_scenario::{Scenario, Step, schema, shortest};
+use seaworthy_scenario::{Scenario, Step, shortest};
 use serde_json::{Value, json};
 
 /// In each line, a step in its shortest form, and then in full.

@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::{LIMITS, Tally, run_seed, step_of};
-use schemars::{JsonSchema, schema_for};
 use seaworthy_runner::Run;
 use seaworthy_runner::build::disks::{crash_mode, quality};
 use seaworthy_scenario::{
@@ -77,9 +76,11 @@ fn every_verb_is_drawn_except_those_that_make_no_sense() {
 }
 
 /// Returns the fields that differ from their defaults in any of the values, and all fields.
-fn varied<T: Serialize + JsonSchema>(drawn: &[T], usual: &T) -> (BTreeSet<String>, BTreeSet<String>) {
-    let schema = schema_for!(T).to_value();
-    let fields = schema["properties"].as_object().expect("an object has fields").keys().cloned();
+fn varied<T: Serialize>(drawn: &[T], usual: &T) -> (BTreeSet<String>, BTreeSet<String>) {
+    let schema = include_str!("../../../../scenarios/scenario.schema.json");
+    let schema: serde_json::Value = serde_json::from_str(schema).expect("the schema is JSON");
+    let (_, name) = std::any::type_name::<T>().rsplit_once("::").expect("the type is in a module");
+    let fields = schema["$defs"][name]["properties"].as_object().expect(name).keys().cloned();
     let value = |one: &T| serde_json::to_value(one).expect("options can be written");
     let usual = value(usual);
     let drawn: Vec<_> = drawn.iter().map(value).collect();

@@ -170,6 +170,7 @@ fn local_reads_occur_only_if_a_mix_has_them() {
 }
 
 #[test]
+#[cfg(feature = "schema")]
 fn the_schema_has_the_limits_and_the_formats() {
     let schema = schemars::schema_for!(Workload).to_value();
     let properties = &schema["properties"];

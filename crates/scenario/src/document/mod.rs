@@ -30,7 +30,6 @@ use crate::storage::StorageOptions;
 use crate::target::NODES_MAX;
 use crate::test_code::{AttachedTest, Attachments, TestCode};
 use core::fmt;
-use schemars::JsonSchema;
 use seaworthy_kv::Workload;
 use seaworthy_record::violation::Property;
 use serde::{Deserialize, Serialize};
@@ -43,32 +42,36 @@ use std::collections::{BTreeMap, BTreeSet};
 /// and do not count in comparisons: [`origin`](Self::origin), a hidden record of the text that it was read
 /// from, and a hidden link to the Rust test that has made it. A clone has all three, and so does a scenario
 /// that is built with `..other`. One that is read back from a file lacks the code of the test.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(
-    title = "Seaworthy scenario",
-    description = "A scenario for a Raft cluster: its nodes, what happens to them, and what must hold."
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(
+    test,
+    schemars(
+        title = "Seaworthy scenario",
+        description = "A scenario for a Raft cluster: its nodes, what happens to them, and what must hold."
+    )
 )]
 pub struct Scenario {
     /// The JSON schema of this file, for editors. Ignored.
     #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
     pub schema: Option<String>,
     /// The name: lower-case letters, digits and `_`, at most 80.
-    #[schemars(regex(pattern = "^[a-z0-9_]{1,80}$"))]
+    #[cfg_attr(test, schemars(regex(pattern = "^[a-z0-9_]{1,80}$")))]
     pub name: String,
     /// What the scenario shows, in one line of at most 200 characters.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    #[schemars(length(max = 200))]
+    #[cfg_attr(test, schemars(length(max = 200)))]
     pub shows: String,
     /// The number of nodes, 1 to 255. They are numbered from 0.
-    #[schemars(range(min = 1, max = 255))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 255)))]
     #[serde(deserialize_with = "node_count")]
     pub nodes: u16,
     /// The role of each node, for a server that is configured with roles. Default: `nodes` counts only the
     /// server's voters, and the nodes of its other roles follow them.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "roles::names")]
-    #[schemars(with = "Vec<crate::name::RoleName>")]
-    #[schemars(extend("examples" = [["master", "master", "master", "volume", "filer"]]))]
+    #[cfg_attr(test, schemars(with = "Vec<crate::name::RoleName>"))]
+    #[cfg_attr(test, schemars(extend("examples" = [["master", "master", "master", "volume", "filer"]])))]
     pub roles: Vec<Name>,
     /// The seed of all random draws. Default 0.
     #[serde(default)]
@@ -85,9 +88,9 @@ pub struct Scenario {
     /// Starts the run with an old cluster, which already has a snapshot and a log. Use it in place of
     /// `initial`. Absent: the cluster is new.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [
+    #[cfg_attr(test, schemars(extend("examples" = [
         {"term": 65_535, "index": 4_294_967_290_u64, "entries": 300, "behind": {"2": 500}}
-    ]))]
+    ])))]
     pub past: Option<Past>,
     /// The options of all Raft nodes.
     #[serde(default)]
@@ -97,7 +100,7 @@ pub struct Scenario {
     pub node_options: BTreeMap<NodeKey, RaftChange>,
     /// A node's own settings, and the options of Go programs and servers.
     #[serde(default, skip_serializing_if = "ProgramOptions::is_default")]
-    #[schemars(extend("examples" = [{"call_timeout": "200ms"}]))]
+    #[cfg_attr(test, schemars(extend("examples" = [{"call_timeout": "200ms"}])))]
     pub program: ProgramOptions,
     /// How links treat messages.
     #[serde(default)]
@@ -113,7 +116,7 @@ pub struct Scenario {
     pub workload: Option<Workload>,
     /// How long the client of a `call` step waits for an answer before it asks again. Default 200ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = ["1s"]))]
+    #[cfg_attr(test, schemars(extend("examples" = ["1s"])))]
     pub retry_after: Option<Span>,
     /// Random draws with a fixed result.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -130,34 +133,34 @@ pub struct Scenario {
     /// Properties that fail the run even after a fault that Raft need not survive, such as a wiped disk.
     /// Default: such a fault waives them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["linearizability"]]))]
+    #[cfg_attr(test, schemars(extend("examples" = [["linearizability"]])))]
     pub check_anyway: Vec<Property>,
     /// The only properties that fail the run, besides `expectation` and those of `check_anyway`. The others
     /// are waived from the start, so the run goes on after a broken rule and shows its client-visible impact.
     /// Default: all properties.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["linearizability"]]))]
+    #[cfg_attr(test, schemars(extend("examples" = [["linearizability"]])))]
     pub check_only: Vec<Property>,
     /// Whether the run fails if a step is refused, has no effect or never fires; `--check-steps` sets it.
     /// Default: such a step is a warning, and fails the scenario only if it does nothing in every run.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     pub check_steps: bool,
     /// The verbs of steps that may do nothing, such as a `restart` of a random node. These steps get no line
     /// below the verdict, and do not fail the scenario.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["restart"]]))]
+    #[cfg_attr(test, schemars(extend("examples" = [["restart"]])))]
     pub may_do_nothing: Vec<Verb>,
     /// Whether another Raft must keep every rule, as the built-in node must.
     /// Default: a breach that is harmless is only a note.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     pub strict: bool,
     /// The number of events, 1 to 1,000,000,000,000, after which the run counts as a livelock. Default: 50
     /// million. The caller of a run may set a lower limit, as capsules do. On a server, it replaces the
     /// limit for a flood of messages.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 1_000_000_000_000_u64))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000_000_000_u64)))]
     pub events_max: Option<u64>,
     /// The name of an injected bug, active in every node. If only the built-in node can have it, and `expect`
     /// is a violation, other nodes run the scenario without it and must pass.
@@ -166,28 +169,28 @@ pub struct Scenario {
     /// The Raft implementation to run, as `name` or `name@version`; `--node` overrides it. Default: the node
     /// that the command runs when none is named.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = ["raft-rs"]))]
+    #[cfg_attr(test, schemars(extend("examples" = ["raft-rs"])))]
     pub implementation: Option<String>,
     /// Differences and conventions of other Raft implementations with which the scenario cannot hold, such as
     /// `configuration_on_apply` or `blocking_storage`. The scenario is skipped for a node that declares one
     /// of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["configuration_on_apply"]]))]
+    #[cfg_attr(test, schemars(extend("examples" = [["configuration_on_apply"]])))]
     pub not_for: Vec<String>,
     /// Features that the scenario needs although no step or option shows it, such as `flow_control`. The
     /// scenario is skipped for a node that does not declare them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("examples" = [["flow_control"]]))]
+    #[cfg_attr(test, schemars(extend("examples" = [["flow_control"]])))]
     pub needs: Vec<String>,
     /// Why another correct Raft may fail the scenario, in one line of at most 200 characters. The scenario is
     /// then skipped for every node except the built-in one. The predicate `builtin_only` marks a single
     /// expectation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 200), extend("examples" = ["it counts messages"]))]
+    #[cfg_attr(test, schemars(length(min = 1, max = 200), extend("examples" = ["it counts messages"])))]
     pub builtin_only: Option<String>,
     /// The code of a Rust test that the scenario needs. Only a test with that code can run it. Default: none.
     #[serde(default, skip_serializing_if = "TestCode::is_empty")]
-    #[schemars(extend("examples" = [{"machine": true}]))]
+    #[cfg_attr(test, schemars(extend("examples" = [{"machine": true}])))]
     pub test_code: TestCode,
     /// Where it comes from. A scenario that is read from a file is always [`Origin::Written`].
     #[serde(skip)]
@@ -383,8 +386,9 @@ pub(crate) fn nodes_message(number: u64) -> String {
 pub const EVENTS_MAX: u64 = 1_000_000_000_000;
 
 /// The expected result of a run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Expect {
     /// No violation.
     #[default]

@@ -3,7 +3,6 @@
 use crate::document::Scenario;
 use crate::node_key::NodeKey;
 use crate::steps::Checker;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -12,26 +11,27 @@ const NUMBER_MAX: u64 = 1 << 53;
 
 /// What a cluster did before the run. Every initial member begins with a snapshot and the entries after it. A
 /// run costs the same however high `term` and `index` are.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Past {
     /// The term of the nodes and of their entries, 1 to 2^53. Default 1.
-    #[schemars(range(min = 1, max = 9_007_199_254_740_992_u64))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 9_007_199_254_740_992_u64)))]
     pub term: u64,
     /// The last index, 1 to 2^53. Default 1000.
-    #[schemars(range(min = 1, max = 9_007_199_254_740_992_u64))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 9_007_199_254_740_992_u64)))]
     pub index: u64,
     /// How many of the last entries are in the log, at most `index` and 100000.
     /// The snapshot covers the others. Default 0.
-    #[schemars(range(max = 100_000))]
+    #[cfg_attr(test, schemars(range(max = 100_000)))]
     #[serde(skip_serializing_if = "is_zero")]
     pub entries: u32,
     /// The client sessions in the snapshot, at most `sessions_max`. Default 0.
-    #[schemars(range(max = 65_536))]
+    #[cfg_attr(test, schemars(range(max = 65_536)))]
     #[serde(skip_serializing_if = "is_zero")]
     pub sessions: u32,
     /// The size of a value in the snapshot, at most 16777216 bytes. No client uses its key. Default 0.
-    #[schemars(range(max = 16_777_216))]
+    #[cfg_attr(test, schemars(range(max = 16_777_216)))]
     #[serde(skip_serializing_if = "is_zero")]
     pub bytes: u32,
     /// How many of the last entries single nodes lack, by number: `{"2": 500}`. A node that lacks more than

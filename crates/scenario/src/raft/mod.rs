@@ -2,14 +2,14 @@
 
 mod preset;
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::{Latency, Ratio, Span};
 
 /// Options of all Raft nodes. Extensions of the basic algorithm are off by default.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "RaftOptions", transform = preset::describe)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "RaftOptions", transform = preset::describe))]
 pub struct RaftOptions {
     /// How often a leader sends AppendEntries to an idle follower.
     /// Default 50ms; must be below the shortest election timeout.
@@ -21,7 +21,7 @@ pub struct RaftOptions {
     /// comes before any command adds the empty entry.
     pub noop_on_election: bool,
     /// The most entries in one AppendEntries, 1 to 10000. Default 64.
-    #[schemars(range(min = 1, max = 10_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 10_000)))]
     pub entries_per_append: u32,
     /// Whether a node asks for pre-votes before it increments its term (PreVote, thesis §9.6). Default false.
     pub pre_vote: bool,
@@ -40,61 +40,61 @@ pub struct RaftOptions {
     pub step_down_on_removal: bool,
     /// The node's priority in elections, 0 to 1000000: a node gives no vote to one of lower priority.
     /// Default 0.
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000)))]
     pub priority: u32,
     /// The most bytes of commands in one AppendEntries, 1 to 2^30; a single command always fits.
     /// Absent: no limit.
-    #[schemars(range(min = 1, max = 1_073_741_824))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_073_741_824)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes_per_append: Option<u64>,
     /// The most AppendEntries with entries in flight to one follower, 1 to 65536. Default 256.
-    #[schemars(range(min = 1, max = 65_536))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 65_536)))]
     pub in_flight_messages: u32,
     /// The most bytes of commands in flight to one follower, 1 to 2^30; a single message always fits.
     /// Absent: no limit.
-    #[schemars(range(min = 1, max = 1_073_741_824))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_073_741_824)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_flight_bytes: Option<u64>,
     /// The most bytes of uncommitted commands that a leader accepts, 1 to 2^30; a single command always fits.
     /// Absent: no limit.
-    #[schemars(range(min = 1, max = 1_073_741_824))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_073_741_824)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uncommitted_bytes: Option<u64>,
     /// How long a leader collects commands before it sends them. Default 0ns: not at all; must be below the
     /// shortest election timeout.
     pub batch_delay: Span,
     /// The number of applied entries after which a node takes a snapshot, 1 to 10^9. Absent: only on request.
-    #[schemars(range(min = 1, max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_after: Option<u64>,
     /// The number of entries covered by a snapshot that stay in the log, 0 to 10^9. Default 0.
-    #[schemars(range(max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000_000)))]
     pub snapshot_keep: u64,
     /// The bytes of a snapshot in one InstallSnapshot, 1 to 1048576. Default 65536.
-    #[schemars(range(min = 1, max = 1_048_576))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_048_576)))]
     pub snapshot_chunk: u32,
     /// How long it takes to apply committed entries. Entries committed meanwhile are applied together.
     /// Absent: entries are applied at once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply_delay: Option<Latency>,
     /// The most committed entries that may wait to be applied, 1 to 1000000. Absent: no limit.
-    #[schemars(range(min = 1, max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply_window: Option<u32>,
     /// The number of sessions that the key-value store remembers, 1 to 65536; opening one more session ends
     /// the least recently used one. Default 64, or one for each client if the workload has more. The limit is
     /// the same on all nodes, because it affects the result of commands.
-    #[schemars(range(min = 1, max = 65_536))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 65_536)))]
     pub sessions_max: u32,
     /// The most entries that a leader keeps for a lagging follower although a snapshot covers them, 0 to
     /// 10^9. The leader keeps them only for a follower that has needed a snapshot and still answers. Default
     /// 10000.
-    #[schemars(range(max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000_000)))]
     #[serde(skip_serializing_if = "is_default_catch_up_keep")]
     pub catch_up_keep: u64,
     /// The number of committed, unapplied entries at which a node takes no more entries (back pressure), 1 to
     /// 10^9. Absent: no limit.
-    #[schemars(range(min = 1, max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unapplied_entries: Option<u64>,
     /// Whether a leader hands over before a `shutdown`, to a voter that it chooses as for `hand_over`.
@@ -206,8 +206,9 @@ impl RaftOptions {
 }
 
 /// Options of one Raft node that differ from the others. Absent options are as in `raft`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RaftChange {
     /// How often this node, as leader, sends AppendEntries to an idle follower.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -219,7 +220,7 @@ pub struct RaftChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub noop_on_election: Option<bool>,
     /// The most entries in one AppendEntries, 1 to 10000.
-    #[schemars(range(min = 1, max = 10_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 10_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entries_per_append: Option<u32>,
     /// Whether it asks for pre-votes.
@@ -241,53 +242,53 @@ pub struct RaftChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_down_on_removal: Option<bool>,
     /// Its priority in elections, 0 to 1000000.
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub priority: Option<u32>,
     /// The most bytes of commands in one AppendEntries, 1 to 2^30.
-    #[schemars(range(min = 1, max = 1_073_741_824))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_073_741_824)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes_per_append: Option<u64>,
     /// The most AppendEntries with entries in flight to one follower, 1 to 65536.
-    #[schemars(range(min = 1, max = 65_536))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 65_536)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_flight_messages: Option<u32>,
     /// The most bytes of commands in flight to one follower, 1 to 2^30.
-    #[schemars(range(min = 1, max = 1_073_741_824))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_073_741_824)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_flight_bytes: Option<u64>,
     /// The most bytes of uncommitted commands that it accepts, 1 to 2^30.
-    #[schemars(range(min = 1, max = 1_073_741_824))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_073_741_824)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uncommitted_bytes: Option<u64>,
     /// How long it collects commands before it sends them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub batch_delay: Option<Span>,
     /// The number of applied entries after which it takes a snapshot, 1 to 10^9.
-    #[schemars(range(min = 1, max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_after: Option<u64>,
     /// The number of entries covered by a snapshot that stay in its log, 0 to 10^9.
-    #[schemars(range(max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_keep: Option<u64>,
     /// The bytes of a snapshot in one InstallSnapshot, 1 to 1048576.
-    #[schemars(range(min = 1, max = 1_048_576))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_048_576)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_chunk: Option<u32>,
     /// How long it takes to apply committed entries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply_delay: Option<Latency>,
     /// The most committed entries that may wait to be applied, 1 to 1000000.
-    #[schemars(range(min = 1, max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply_window: Option<u32>,
     /// The most entries covered by a snapshot that it keeps for a follower that catches up, 0 to 10^9.
-    #[schemars(range(max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub catch_up_keep: Option<u64>,
     /// The number of committed, unapplied entries at which it takes no more entries, 1 to 10^9.
-    #[schemars(range(min = 1, max = 1_000_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000_000)))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unapplied_entries: Option<u64>,
     /// Whether it hands over its leadership before a `shutdown`.

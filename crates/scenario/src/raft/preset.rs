@@ -8,7 +8,7 @@ use crate::raft::RaftOptions;
 use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, forward_to_deserialize_any};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use std::sync::OnceLock;
 
 const KEY: &str = "preset";
@@ -27,6 +27,7 @@ fn fields_of(options: &RaftOptions) -> Map<String, Value> {
 }
 
 /// Adds the key to the schema of the options, with the values that it stands for.
+#[cfg(test)]
 pub(crate) fn describe(schema: &mut schemars::Schema) {
     let defaults = fields_of(&RaftOptions::default());
     let mut own = fields_of(&RaftOptions::production());
@@ -35,7 +36,7 @@ pub(crate) fn describe(schema: &mut schemars::Schema) {
     let description =
         format!("Other defaults for the options that are not given. `production`: {}.", values.join(", "));
     if let Some(properties) = schema.get_mut("properties") {
-        properties[KEY] = json!({
+        properties[KEY] = serde_json::json!({
             "description": description, "type": "string", "const": "production", "examples": ["production"],
         });
     }

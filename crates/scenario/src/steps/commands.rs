@@ -3,35 +3,35 @@
 use crate::answer::Answer;
 use crate::defaults::{is_leader, leader};
 use crate::name::Name;
-use crate::shorthand::{or, shorthand};
+use crate::shorthand::shorthand;
 use crate::steps::Checker;
 use crate::steps::StepValue;
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The bytes of commands that one step may propose: each node keeps them in memory and on disk.
 const BYTES_MAX: u64 = 64 << 20;
 
 /// Proposes commands to nodes. Takes one command as text, which goes to the leader, or an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Propose", transform = command_text)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Propose", transform = crate::transforms::or_text))]
 pub struct Propose {
     /// The nodes; each gets the command. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
     #[serde(alias = "nodes")]
-    #[schemars(extend("also" = "nodes"))]
+    #[cfg_attr(test, schemars(extend("also" = "nodes")))]
     pub to: Target,
     /// The command. With `count`, `x` becomes `x1`, `x2`, … `x<count>`.
     pub command: String,
     /// How many commands to propose at once, 1 to 10000. Absent: the one command as written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 10_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 10_000)))]
     pub count: Option<u32>,
     /// Pads each command to this many bytes, at most 1048576. With 0, the command must be `""`, and is empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(max = 1_048_576))]
+    #[cfg_attr(test, schemars(range(max = 1_048_576)))]
     pub bytes: Option<u32>,
     /// The answer that each node must give: `accepted`, `refused`, the reason of a refusal, or `any`
     /// (default).
@@ -67,10 +67,6 @@ impl Propose {
             Some(count) => (1..=count).map(|number| format!("{}{number}", self.command)).collect(),
         }
     }
-}
-
-fn command_text(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "type": "string" }));
 }
 
 impl StepValue for Propose {

@@ -3,18 +3,17 @@
 use crate::defaults::{is_one, is_yes, one, yes};
 use crate::form::{read_forms, schema};
 use crate::shorthand::shorthand;
-use crate::steps::links::or_target;
 use crate::steps::on_nodes;
 use crate::steps::sites::{FileSite, SiteAction};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::de::{Error, Unexpected};
 use serde::{Deserialize, Serialize, Serializer};
 use sim_core::{Bandwidth, Latency};
 
 /// A file of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum File {
     /// The write-ahead log. For a Go program or a server, all its files, from the oldest to the newest.
     Log,
@@ -25,8 +24,9 @@ pub enum File {
 }
 
 /// An operation that a disk can fail.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum DiskOperation {
     /// An append to a file, or the replacement of a file.
     Append,
@@ -37,8 +37,9 @@ pub enum DiskOperation {
 }
 
 /// Makes one future disk operation fail.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FailWrite {
     /// The nodes.
     pub nodes: Target,
@@ -46,7 +47,7 @@ pub struct FailWrite {
     pub what: DiskOperation,
     /// How many operations of this kind succeed first, at most 1000000. Default 0: the next one fails.
     #[serde(default, skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000)))]
     pub after: u64,
     /// Only an operation at this site fails, and `after` counts only those. With `append`, its action may be
     /// any but `sync`. Default: all operations of this kind count.
@@ -56,15 +57,16 @@ pub struct FailWrite {
 
 /// Makes one future disk read fail. A Go program or a server gets the error when it reads a file. Any other
 /// node reads its three files (log, tail and snapshot) when it starts, and stops if one read fails.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "FailRead", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "FailRead", transform = crate::transforms::or_target))]
 pub struct FailRead {
     /// The nodes.
     pub nodes: Target,
     /// How many reads succeed first, at most 1000000. Default 0: the next one fails.
     #[serde(default, skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000)))]
     pub after: u64,
 }
 
@@ -78,8 +80,9 @@ shorthand!(
 
 /// Deletes one file of crashed nodes. A node must go on with another copy of the data, or refuse to start. On
 /// a server, one random file is deleted or loses its end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LoseFile {
     /// The nodes.
     pub nodes: Target,
@@ -92,9 +95,10 @@ const fn is_zero(number: &u64) -> bool {
 }
 
 /// Fills disks: writes that do not fit fail. Takes a target, or an object with `nodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "FillDisk", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "FillDisk", transform = crate::transforms::or_target))]
 pub struct FillDisk {
     /// The nodes.
     pub nodes: Target,
@@ -112,8 +116,9 @@ shorthand!(
 );
 
 /// Changes how long writes take from now on. It needs `write`, `notice` or `bandwidth`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SlowDisk {
     /// The nodes.
     pub nodes: Target,
@@ -171,8 +176,9 @@ schema!(FilePlace, {
 });
 
 /// Flips bits of durable data. The node notices when it reads the data at its next start.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Rot {
     /// The nodes.
     pub nodes: Target,
@@ -183,7 +189,7 @@ pub struct Rot {
     pub at: FilePlace,
     /// How many random bits of that byte are flipped, 1 to 8. Default 1.
     #[serde(default = "one", skip_serializing_if = "is_one")]
-    #[schemars(range(min = 1, max = 8))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 8)))]
     pub bits: u32,
 }
 
@@ -191,8 +197,9 @@ pub struct Rot {
 /// log from the tail and the tail from the log, and does not start if both are damaged. Damage to the newest
 /// writes in both copies looks like a torn write: the node loses them without being at fault, and properties
 /// that rest on its disk are waived.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MisdirectWrite {
     /// The nodes.
     pub nodes: Target,
@@ -205,9 +212,10 @@ pub struct MisdirectWrite {
 
 /// Makes disks acknowledge an fsync without making the data durable. Takes a target, or an object with
 /// `nodes`. A crash loses that data, unless a real fsync came later.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "LieAboutFsync", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "LieAboutFsync", transform = crate::transforms::or_target))]
 pub struct LieAboutFsync {
     /// The nodes.
     pub nodes: Target,

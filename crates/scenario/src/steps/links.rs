@@ -1,11 +1,9 @@
 //! Steps that cut, hold and slow down links.
 
-use crate::form::given;
-use crate::shorthand::{or, shorthand};
+use crate::shorthand::shorthand;
 use crate::steps::Checker;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::{InFlight, Span};
 use std::collections::BTreeMap;
@@ -16,9 +14,10 @@ fn is_drop(in_flight: &InFlight) -> bool {
 }
 
 /// Cuts all links from and to nodes. Takes a target, or an object with `nodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Isolate", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Isolate", transform = crate::transforms::or_target))]
 pub struct Isolate {
     /// The nodes.
     pub nodes: Target,
@@ -35,10 +34,6 @@ shorthand!(
     |full| is_drop(&full.in_flight).then_some(&full.nodes)
 );
 
-pub(crate) fn or_target(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "$ref": "#/$defs/Target" }));
-}
-
 /// Directed links between two sets of nodes. A node has no link to itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ends {
@@ -54,17 +49,19 @@ pub enum Ends {
 }
 
 /// Links: both directions with `between` and `and`, or one with `from` and `to`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "LinkFields", into = "LinkFields")]
-#[schemars(example = serde_json::json!({ "between": 0, "and": 1 }))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(example = serde_json::json!({ "between": 0, "and": 1 })))]
 pub struct Links {
     /// The links.
     pub ends: Ends,
 }
 
 /// Cuts links: both directions with `between` and `and`, or one with `from` and `to`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "CutFields", into = "CutFields")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cut {
     /// The links.
     pub ends: Ends,
@@ -73,9 +70,10 @@ pub struct Cut {
 }
 
 /// Links: both directions with `between` and `and`, or one with `from` and `to`.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "Links", transform = two_ways)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Links", transform = crate::transforms::two_ways))]
 struct LinkFields {
     /// One side, for both directions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -92,9 +90,10 @@ struct LinkFields {
 }
 
 /// Links: both directions with `between` and `and`, or one with `from` and `to`.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "Cut", transform = two_ways)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Cut", transform = crate::transforms::two_ways))]
 struct CutFields {
     /// One side, for both directions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -152,26 +151,16 @@ impl From<Cut> for CutFields {
     }
 }
 
-fn two_ways(schema: &mut schemars::Schema) {
-    let ways = serde_json::json!([given(&["between", "and"]), given(&["from", "to"])]);
-    schema.insert("oneOf".to_owned(), ways);
-}
-
-fn nodes_or_ends(schema: &mut schemars::Schema) {
-    let ways = serde_json::json!([given(&["nodes"]), given(&["from", "to"])]);
-    schema.insert("oneOf".to_owned(), ways);
-    or_target(schema);
-}
-
 /// Partitions the cluster: messages pass only within a group. Replaces an earlier partition. Takes a list of
 /// targets, or an object with `groups`. Nodes in no group form one more group. Clients may be in groups; a
 /// client that is in no group reaches every node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Partition", transform = or_targets)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Partition", transform = crate::transforms::or_targets))]
 pub struct Partition {
     /// The groups. A node may be in at most one.
-    #[schemars(length(min = 1))]
+    #[cfg_attr(test, schemars(length(min = 1)))]
     pub groups: Vec<Target>,
     /// What happens to messages in flight between groups: `drop` (default) or `keep`.
     #[serde(default, skip_serializing_if = "is_drop")]
@@ -185,10 +174,6 @@ shorthand!(
     |groups| Partition { groups, in_flight: InFlight::Drop },
     |full| is_drop(&full.in_flight).then_some(&full.groups)
 );
-
-fn or_targets(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "type": "array", "items": { "$ref": "#/$defs/Target" }, "minItems": 1 }));
-}
 
 /// Links to hold or to release: a target (every link from or to its nodes), or an object with `nodes`,
 /// or with `from` and `to`.
@@ -207,8 +192,9 @@ pub enum Held {
 
 /// Holds messages sent over links from now on until they are released. Takes a target (every link from or to
 /// its nodes), or an object with `nodes`, or with `from` and `to`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "HoldFields", into = "HoldFields")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Hold {
     /// The links.
     pub links: Held,
@@ -218,8 +204,9 @@ pub struct Hold {
 
 /// Releases held messages, each with a new latency. Takes a target (every link from or to its nodes), or an
 /// object with `nodes`, or with `from` and `to`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "ReleaseFields", into = "ReleaseFields")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct HeldLinks {
     /// The links.
     pub links: Held,
@@ -227,9 +214,10 @@ pub struct HeldLinks {
 
 /// Links to hold: a target (every link from or to its nodes), or an object with `nodes`, or with `from`
 /// and `to`.
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "Hold", transform = nodes_or_ends)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Hold", transform = crate::transforms::nodes_or_ends))]
 struct HoldFields {
     /// Every link from or to any of these nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -255,9 +243,10 @@ shorthand!(
 
 /// Links to release: a target (every link from or to its nodes), or an object with `nodes`, or with
 /// `from` and `to`.
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "Release", transform = nodes_or_ends)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Release", transform = crate::transforms::nodes_or_ends))]
 struct ReleaseFields {
     /// Every link from or to any of these nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -318,8 +307,9 @@ impl From<Hold> for HoldFields {
 }
 
 /// Stalls links for a time: messages sent meanwhile wait, and leave when the time is over.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Clog {
     /// The senders.
     pub from: Target,

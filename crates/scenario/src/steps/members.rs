@@ -2,15 +2,13 @@
 
 use crate::answer::Answer;
 use crate::defaults::{is_leader, leader};
-use crate::form::{read_forms, read_text, schema, text_form};
-use crate::shorthand::{or, shorthand};
+use crate::form::{read_forms, read_text, schema};
+use crate::shorthand::shorthand;
 use crate::steps::Checker;
-use crate::steps::links::or_target;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;
 use core::fmt;
 use core::str::FromStr;
-use schemars::JsonSchema;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;
@@ -98,8 +96,10 @@ impl<'de> Deserialize<'de> for OneChange {
     }
 }
 
+#[cfg(test)]
 fn change_form() -> schemars::Schema {
-    text_form(&format!(r"^ *(\+|-|learner *\+){}$", crate::target::pattern()))
+    let pattern = format!(r"^ *(\+|-|learner *\+){}$", crate::target::schema::pattern());
+    schemars::json_schema!({ "type": "string", "pattern": pattern })
 }
 
 schema!(MemberChanges, {
@@ -109,8 +109,9 @@ schema!(MemberChanges, {
 });
 
 /// How a cluster changes from one configuration to the next.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Transition {
     /// Directly if one voter changes; otherwise through a joint configuration that the leader leaves by
     /// itself.
@@ -131,14 +132,15 @@ impl Transition {
 /// Requests a configuration change. Takes the changes, which go to the leader, or an object with `changes`. A
 /// change that is already made, such as the removal of a node that is not a member, gets a line below the
 /// verdict.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Change", transform = or_changes)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Change", transform = crate::transforms::or_changes))]
 pub struct Change {
     /// The nodes to ask. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
     #[serde(alias = "nodes")]
-    #[schemars(extend("also" = "nodes"))]
+    #[cfg_attr(test, schemars(extend("also" = "nodes")))]
     pub to: Target,
     /// The changes.
     pub changes: MemberChanges,
@@ -166,19 +168,16 @@ impl Change {
     }
 }
 
-fn or_changes(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "$ref": "#/$defs/MemberChanges" }));
-}
-
 /// Requests to leave a joint configuration. Takes the target to ask, or an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "LeaveJoint", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "LeaveJoint", transform = crate::transforms::or_target))]
 pub struct LeaveJoint {
     /// The nodes to ask. Default: leader.
     #[serde(default = "leader")]
     #[serde(alias = "nodes")]
-    #[schemars(extend("also" = "nodes"))]
+    #[cfg_attr(test, schemars(extend("also" = "nodes")))]
     pub to: Target,
     /// The answer that each node must give. Default: any.
     #[serde(default, skip_serializing_if = "Answer::is_any")]
@@ -197,9 +196,10 @@ shorthand!(
 /// leader refuses writes and configuration changes during the transfer. If the transfer fails, the leader
 /// gives up at its first heartbeat after the longest election timeout: with the default options, writes are
 /// blocked for 300ms to 350ms.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Transfer", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Transfer", transform = crate::transforms::or_target))]
 pub struct Transfer {
     /// The node to ask. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
@@ -220,8 +220,9 @@ shorthand!(
 );
 
 /// A timer of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum TimerKind {
     /// The election timer.
     Election,
@@ -230,8 +231,9 @@ pub enum TimerKind {
 }
 
 /// Fires a timer now. Does nothing on a node that has not set this timer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Tick {
     /// The nodes.
     pub nodes: Target,
@@ -240,8 +242,9 @@ pub struct Tick {
 }
 
 /// Reports to nodes that others are unreachable, as a transport would.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ReportUnreachable {
     /// The nodes that get the report.
     pub at: Target,

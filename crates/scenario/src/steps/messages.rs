@@ -5,15 +5,14 @@ use crate::message_kind::MessageKind;
 use crate::shorthand::shorthand;
 use crate::steps::Checker;
 use crate::steps::StepValue;
-use crate::steps::links::or_target;
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::de::{Error, Unexpected};
 use serde::{Deserialize, Serialize, Serializer};
 
 /// Delivers one held message now: the oldest that matches.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DeliverOne {
     /// The sender. Must be one node.
     pub from: Target,
@@ -42,8 +41,9 @@ impl DeliverOne {
 }
 
 /// Messages in flight or held. An empty object matches all.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Pending {
     /// Only messages from these nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -107,8 +107,9 @@ schema!(HowMany, {
 });
 
 /// Delivers held messages now, the oldest first. An empty object matches all messages held now.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Deliver {
     /// Only messages from these nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -126,28 +127,30 @@ pub struct Deliver {
 
 /// Lets a number of messages through, then drops everything that the nodes send until `stop_dropping`, `heal`
 /// or the end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DropAfter {
     /// The senders.
     #[serde(alias = "nodes")]
-    #[schemars(extend("also" = "nodes"))]
+    #[cfg_attr(test, schemars(extend("also" = "nodes")))]
     pub from: Target,
     /// How many messages of each sender get through, at most 1000000.
-    #[schemars(range(max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(max = 1_000_000)))]
     pub count: u32,
 }
 
 /// Removes pins, so that draws are random again: all pins, or those of a target. Takes a target, or an object
 /// with `nodes`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "Unpin", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Unpin", transform = crate::transforms::or_target))]
 pub struct Unpin {
     /// Only pins of these nodes' timeouts and of messages that they send. Absent: all.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Option<Target>,
 }
 

@@ -43,7 +43,6 @@ pub use disks::{
 pub use flow::STEPS_MAX;
 pub use flow::{Always, Assert, Bind, Branch, If, Pick, Repeat, Stop, Until};
 pub use key::Key;
-pub(crate) use links::or_target;
 pub use links::{Clog, Cut, Ends, Held, HeldLinks, Hold, Isolate, Links, Partition};
 pub use members::{
     Change, LeaveJoint, MemberChange, MemberChanges, ReportUnreachable, Tick, TimerKind, Transfer, Transition,
@@ -66,9 +65,8 @@ pub use crate::defaults::WITHIN_DEFAULT;
 use crate::clocks::SetClock;
 use crate::name::Name;
 use crate::network::LinkRule;
-use crate::shorthand::{or_word, shorthand, tagged};
+use crate::shorthand::{shorthand, tagged};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// What a step is about.
@@ -106,9 +104,9 @@ macro_rules! steps {
         $($(#[$about:meta])+ $verb:literal $name:ident $(($value:ty))?;)+
     })+) => {
         /// One step: an object whose only key is the verb.
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(remote = "Self")]
-        #[schemars(rename = "Step", transform = bare_verbs)]
+        #[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Step", transform = bare_verbs))]
         pub enum Step {
             $($($(#[$about])+ #[serde(rename = $verb)] $name $(($value))?,)+)+
         }
@@ -294,7 +292,7 @@ steps! {
         "stall_randomly" StallRandomly(StallRandomly);
         /// Lets the stalled threads of nodes go on, and cancels each `stall` of theirs that has not begun.
         /// `stall_randomly` stays in force.
-        #[schemars(schema_with = "stalls::nodes_with_example")]
+        #[cfg_attr(test, schemars(schema_with = "stalls::nodes_with_example"))]
         "release_threads" ReleaseThreads(Nodes);
     }
     Processes "Timers and clocks" {
@@ -315,11 +313,11 @@ steps! {
         /// jump: its leader is asked for a transfer instead, if the program offers transfers. With
         /// `own_timers`, each node's clock runs ahead only until the node campaigns or votes.
         #[serde(deserialize_with = "nodes")]
-        #[schemars(with = "Nodes")]
+        #[cfg_attr(test, schemars(with = "Nodes"))]
         "elect" Elect(Target);
         /// Makes nodes start an election now.
         #[serde(deserialize_with = "nodes")]
-        #[schemars(with = "Nodes")]
+        #[cfg_attr(test, schemars(with = "Nodes"))]
         "campaign" Campaign(Target);
         /// Requests a leadership transfer.
         "transfer" Transfer(Transfer);
@@ -448,11 +446,12 @@ impl Step {
 }
 
 /// Adds the verbs that may be written as a bare word: all their options have defaults.
+#[cfg(test)]
 fn bare_verbs(schema: &mut schemars::Schema) {
     // With a reader of `serde_json`, the readers of all steps would be compiled a second time.
     let alone: Vec<&str> =
         Step::verbs().filter(|verb| Step::from_json(&format!("\"{verb}\"")).is_ok()).collect();
-    or_word(schema, &alone);
+    crate::transforms::or_word(schema, &alone);
     // `heal` has no options, and may be written with an empty object too.
     let nothing = serde_json::json!({ "type": "object", "additionalProperties": false });
     if let Some(forms) = schema.get_mut("anyOf").and_then(serde_json::Value::as_array_mut) {
@@ -466,9 +465,10 @@ fn bare_verbs(schema: &mut schemars::Schema) {
 }
 
 /// Nodes: a target, or an object with `nodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Nodes", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Nodes", transform = crate::transforms::or_target))]
 pub struct Nodes {
     /// The nodes.
     pub nodes: Target,

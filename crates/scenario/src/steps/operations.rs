@@ -3,21 +3,20 @@
 use crate::answer::Answer;
 use crate::defaults::{is_leader, is_within_default, is_yes, leader, within_default, yes};
 use crate::name::Name;
-use crate::program::{SettingText, optional_settings};
+use crate::program::optional_settings;
 use crate::raft::RaftChange;
 use crate::shorthand::shorthand;
 use crate::steps::Checker;
-use crate::steps::links::or_target;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 use std::collections::BTreeMap;
 
 /// A version of the implementation under test.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Version {
     /// The version that the current one replaces.
     Previous,
@@ -28,8 +27,9 @@ pub enum Version {
 /// Restarts nodes with other options or another version, on the disk that they have. A node that is up
 /// crashes first; a server shuts down. At least one of `raft`, `settings` and `version` is required; the
 /// others stay as they are.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RestartWith {
     /// The nodes.
     pub nodes: Target,
@@ -38,7 +38,8 @@ pub struct RestartWith {
     pub raft: Option<Box<RaftChange>>,
     /// The node's own settings that differ from those in `program`. `{}` restores the settings in `program`.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "optional_settings")]
-    #[schemars(with = "Option<BTreeMap<String, SettingText>>", extend("examples" = [{"pipelining": "off"}]))]
+    #[cfg_attr(test, schemars(with = "Option<BTreeMap<String, crate::program::SettingText>>"))]
+    #[cfg_attr(test, schemars(extend("examples" = [{"pipelining": "off"}])))]
     pub settings: Option<BTreeMap<String, String>>,
     /// The version: `previous` or `current`. Without `--previous`, the scenario is skipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -66,16 +67,17 @@ on_nodes!(RestartWith, nodes, |restart, c| {
 /// Asks the leader to choose a successor and transfer its leadership. Takes the candidates, or an object with
 /// `nodes`. If the leader lacks the feature `hand_over`, the step asks it for a transfer to the voter among
 /// the candidates that has acknowledged the most entries.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "HandOver", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "HandOver", transform = crate::transforms::or_target))]
 pub struct HandOver {
     /// The node to ask. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
     pub from: Target,
     /// The nodes that may become the leader.
     #[serde(rename = "nodes", alias = "among")]
-    #[schemars(extend("also" = "among"))]
+    #[cfg_attr(test, schemars(extend("also" = "among")))]
     pub among: Target,
     /// The answer that the node must give. Default: any.
     #[serde(default, skip_serializing_if = "Answer::is_any")]
@@ -105,17 +107,18 @@ impl StepValue for HandOver {
 /// node is removed, stopped and wiped, and joins again. If `with` names another node, that node joins first,
 /// and the old one is removed and stopped. A new voter is a learner until it has caught up, if the
 /// implementation has learners.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Replace", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Replace", transform = crate::transforms::or_target))]
 pub struct Replace {
     /// The member. Must be one node.
     #[serde(rename = "nodes", alias = "node")]
-    #[schemars(extend("also" = "node"))]
+    #[cfg_attr(test, schemars(extend("also" = "node")))]
     pub node: Target,
     /// The node that takes its place. Must be one node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = [3]))]
+    #[cfg_attr(test, schemars(extend("examples" = [3])))]
     pub with: Option<Target>,
     /// How long it may take. Default 5s.
     #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
@@ -158,8 +161,9 @@ impl StepValue for Replace {
 
 /// Sends the requests for one node to another one, as if the second node had taken over the address of the
 /// first, until `heal`. Responses are not affected: they use the connection of their request.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Redirect {
     /// The senders.
     pub from: Target,
@@ -187,15 +191,16 @@ impl StepValue for Redirect {
 
 /// Runs an operation that a node or the client of a server offers. After `remove`, a server need not serve
 /// and may exit. `join` takes a server that is not a member, and starts it with an empty disk.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(example = serde_json::json!({ "operation": "compact", "nodes": "leader" }))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(example = serde_json::json!({ "operation": "compact", "nodes": "leader" })))]
 pub struct Administer {
     /// The name of the operation.
     pub operation: Name,
     /// The node to ask, or the one that joins or is removed. Must be one node.
     #[serde(rename = "nodes", alias = "node")]
-    #[schemars(extend("also" = "node"))]
+    #[cfg_attr(test, schemars(extend("also" = "node")))]
     pub node: Target,
     /// How long it may take. Default 5s.
     #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
@@ -228,9 +233,10 @@ fn one_node(c: &mut Checker, key: &str, target: &Target) {
 }
 
 /// The nodes that must serve: a target, or an object with `nodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "AwaitService", transform = target_with_example)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "AwaitService", transform = crate::transforms::target_with_example))]
 pub struct AwaitService {
     /// The nodes.
     pub nodes: Target,
@@ -243,10 +249,5 @@ shorthand!(
     |nodes| AwaitService { nodes },
     |full| { Some(&full.nodes) }
 );
-
-fn target_with_example(schema: &mut schemars::Schema) {
-    or_target(schema);
-    schema.insert("examples".to_owned(), serde_json::json!(["all"]));
-}
 
 on_nodes!(AwaitService, nodes);

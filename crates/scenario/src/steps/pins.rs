@@ -1,17 +1,16 @@
 //! Pins: random draws with a fixed result.
 
-use crate::form::given;
 use crate::message_kind::MessageKind;
 use crate::steps::Checker;
 use crate::steps::StepValue;
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// A random draw with a fixed result.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Pin {
     /// Fixes the election timeouts of a node.
     ElectionTimeout(TimeoutPin),
@@ -20,20 +19,22 @@ pub enum Pin {
 }
 
 /// Fixes the election timeouts of a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TimeoutPin {
     /// The number of the node.
     pub node: u16,
     /// The node's first election timeouts, in order, counted across restarts. In a step `pin`, they are its
     /// next timeouts. Later timeouts are random again.
-    #[schemars(length(min = 1))]
+    #[cfg_attr(test, schemars(length(min = 1)))]
     pub delays: Vec<Span>,
 }
 
 /// Fixes the latency of messages, or drops them: give either `latency` or `"drop": true`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "MessagePinFields", into = "MessagePinFields")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MessagePin {
     /// The senders.
     /// In `pins`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or lists of these.
@@ -64,9 +65,10 @@ pub enum Fate {
 }
 
 /// Fixes the latency of messages, or drops them: give either `latency` or `"drop": true`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "MessagePin", transform = latency_or_drop)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "MessagePin", transform = crate::transforms::latency_or_drop))]
 struct MessagePinFields {
     /// The senders.
     /// In `pins`: numbers of nodes or clients, `all`, `clients`, `all but` numbers, or lists of these.
@@ -83,11 +85,11 @@ struct MessagePinFields {
     nth: Option<u32>,
     /// Only the next messages that match, 1 to 1000000, counted over all links. Absent: all, until `unpin`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000)))]
     count: Option<u32>,
     /// Only AppendEntries with entries, so that heartbeats still arrive. Default false.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    #[schemars(extend("examples" = [true]))]
+    #[cfg_attr(test, schemars(extend("examples" = [true])))]
     with_entries: bool,
     /// The message arrives after this long.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -95,11 +97,6 @@ struct MessagePinFields {
     /// The message is lost.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     drop: bool,
-}
-
-fn latency_or_drop(schema: &mut schemars::Schema) {
-    let dropped = serde_json::json!({ "required": ["drop"], "properties": { "drop": { "const": true } } });
-    schema.insert("oneOf".to_owned(), serde_json::json!([given(&["latency"]), dropped]));
 }
 
 impl MessagePin {

@@ -4,20 +4,19 @@ use crate::clocks::SetClock;
 use crate::form::{read_forms, schema};
 use crate::shorthand::shorthand;
 use crate::steps::Checker;
-use crate::steps::links::or_target;
 use crate::steps::on_nodes;
 use crate::steps::sites::FileSite;
 use crate::storage::{Journal, Keep};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::de::Error;
 use serde::{Deserialize, Serialize, Serializer};
 
 /// Crashes nodes: they lose their memory and, by default, writes that are not durable. Takes a target, or an
 /// object with `nodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Crash", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Crash", transform = crate::transforms::or_target))]
 pub struct Crash {
     /// The nodes.
     pub nodes: Target,
@@ -94,8 +93,9 @@ schema!(OperationRef, {
 });
 
 /// When a node crashes, relative to an operation.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum CrashPoint {
     /// Before the operation.
     Before,
@@ -113,15 +113,16 @@ impl CrashPoint {
 }
 
 /// Crashes a node at one of its file operations: an append, a replacement, or the start or end of an fsync.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("examples" = [
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(extend("examples" = [
     { "nodes": 1, "operation": "+2", "site": { "action": "sync", "path": "*.wal", "at": "wal.go:582" } },
-]))]
+])))]
 pub struct CrashAt {
     /// The node. Must be one node.
     #[serde(rename = "nodes", alias = "node")]
-    #[schemars(extend("also" = "node"))]
+    #[cfg_attr(test, schemars(extend("also" = "node")))]
     pub node: Target,
     /// The operation.
     pub operation: OperationRef,
@@ -131,7 +132,7 @@ pub struct CrashAt {
     /// Exactly which appends and replacements survive although they are not durable, counted from 1, the
     /// oldest first: `[1, 3]`. Not with `torn`. Absent: as in `storage` or the last `set_crash_mode`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(inner(range(min = 1, max = 64)), extend("examples" = [[1, 3]]))]
+    #[cfg_attr(test, schemars(inner(range(min = 1, max = 64)), extend("examples" = [[1, 3]])))]
     pub keep: Option<Vec<u8>>,
     /// Counts only the operations at this site, from now on and over all restarts. `operation` must then be
     /// `"next"` or a count such as `"+3"`. Default: all operations count.
@@ -140,12 +141,13 @@ pub struct CrashAt {
 }
 
 /// Kills a node at one of its file operations. It replaces a pending `crash_at`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct KillAt {
     /// The node. Must be one node.
     #[serde(rename = "nodes", alias = "node")]
-    #[schemars(extend("also" = "node"))]
+    #[cfg_attr(test, schemars(extend("also" = "node")))]
     pub node: Target,
     /// The operation.
     pub operation: OperationRef,
@@ -160,8 +162,9 @@ pub struct KillAt {
 
 /// Changes which writes that are not durable survive crashes from now on.
 /// At least one of `keep`, `torn` and `journal` is required.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SetCrashMode {
     /// The nodes.
     pub nodes: Target,

@@ -3,7 +3,6 @@
 use crate::Name;
 use crate::steps::Checker;
 use crate::steps::StepValue;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
@@ -12,11 +11,12 @@ use sim_core::Span;
 /// example with a crash. Meanwhile new leaders get commands, and nodes that may be outdated get reads. At the
 /// end, the step undoes its faults, but configuration changes stay, and delayed messages may stay held. It
 /// can also undo the faults of earlier steps.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Provoke {
     /// The number of triggers, 1 to 100. Default 3.
-    #[schemars(range(min = 1, max = 100))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 100)))]
     pub length: u32,
     /// The triggers to draw from. Default: all but `comeback`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -49,8 +49,9 @@ impl StepValue for Provoke {
 macro_rules! choices {
     ($(#[$about:meta])+ $type:ident { $($(#[$doc:meta])+ $name:ident,)+ }) => {
         $(#[$about])+
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
         pub enum $type {
             $($(#[$doc])+ $name,)+
         }

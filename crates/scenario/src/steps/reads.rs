@@ -2,18 +2,18 @@
 
 use crate::defaults::{is_leader, is_within_default, leader, within_default};
 use crate::name::Name;
-use crate::shorthand::{or, shorthand};
+use crate::shorthand::shorthand;
 use crate::steps::Checker;
 use crate::steps::{Key, StepValue, WITHIN_DEFAULT};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// How a read is served.
 // Separate from `record::ReadKind`, because files must reject `log`: only clients read through the log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum ReadKind {
     /// By the leader, after a quorum has confirmed its leadership (ReadIndex, thesis §6.4).
     ReadIndex,
@@ -26,8 +26,9 @@ pub enum ReadKind {
 }
 
 /// The result that a read must have.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum ReadAnswer {
     /// It is served in time.
     Served,
@@ -47,8 +48,9 @@ impl ReadAnswer {
 }
 
 /// The result of a read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum ReadOutcome {
     /// It was served.
     Served,
@@ -60,14 +62,15 @@ pub enum ReadOutcome {
 
 /// Requests a read that bypasses the log, and waits for its result. Takes the kind of read, or an object with
 /// `kind`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Read", transform = or_kind)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Read", transform = crate::transforms::or_read_kind))]
 pub struct Read {
     /// The nodes to ask. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]
     #[serde(rename = "nodes", alias = "at")]
-    #[schemars(extend("also" = "at"))]
+    #[cfg_attr(test, schemars(extend("also" = "at")))]
     pub at: Target,
     /// How it is served: `read_index`, `lease`, `follower` or `local`.
     pub kind: ReadKind,
@@ -92,10 +95,6 @@ pub struct Read {
 shorthand!(Read, "a kind of read, such as \"read_index\", or an object with `kind`", ReadKind, |kind| {
     Read::at_leader(kind)
 });
-
-fn or_kind(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "$ref": "#/$defs/ReadKind" }));
-}
 
 impl Read {
     /// Returns a read of this kind from the leader, with any result.

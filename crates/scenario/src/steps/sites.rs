@@ -3,15 +3,15 @@
 use crate::steps::{Checker, Step};
 use crate::wildcard::matches_whole;
 use core::fmt;
-use schemars::JsonSchema;
 use seaworthy_record::record::{FileAction, FileOperation};
 use seaworthy_record::text::escaped;
 use serde::{Deserialize, Serialize};
 
 /// Selects file operations of a server, or of a Go program that uses files. An operation must match each
 /// field that is given, and at least one is required. The scenario is skipped for other nodes.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct FileSite {
     /// What the operation does. Default: anything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -73,8 +73,9 @@ impl fmt::Display for FileSite {
 }
 
 /// What a file operation does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum SiteAction {
     /// Creates a file.
     Create,

@@ -1,7 +1,6 @@
 //! How long to sleep.
 
 use crate::form::{read_forms, schema, with_expected};
-use schemars::JsonSchema;
 use serde::de::Error;
 use serde::de::value::MapAccessDeserializer;
 use serde::{Deserialize, Serialize, Serializer};
@@ -41,8 +40,9 @@ read_forms!(
 );
 
 /// A duration, written under `for` as in other steps.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct SleepFor {
     /// How long.
     #[serde(rename = "for")]

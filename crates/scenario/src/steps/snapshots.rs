@@ -3,16 +3,15 @@
 use crate::defaults::{is_leader, leader};
 use crate::shorthand::shorthand;
 use crate::steps::Checker;
-use crate::steps::links::or_target;
 use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Removes log entries that a snapshot covers. Takes a target, or an object with `nodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Compact", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Compact", transform = crate::transforms::or_target))]
 pub struct Compact {
     /// The nodes.
     pub nodes: Target,
@@ -35,9 +34,10 @@ shorthand!(
 
 /// Makes a leader send its snapshot, even if it is not needed. Takes the target that receives it, or an
 /// object with `to`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "SendSnapshot", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "SendSnapshot", transform = crate::transforms::or_target))]
 pub struct SendSnapshot {
     /// The sender. Default: leader.
     #[serde(default = "leader", skip_serializing_if = "is_leader")]

@@ -2,9 +2,8 @@
 
 use crate::form::{read_forms, schema};
 use crate::steps::sites::FileSite;
-use crate::steps::{Checker, Nodes, on_nodes};
+use crate::steps::{Checker, on_nodes};
 use crate::target::Target;
-use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize, Serializer};
 use sim_core::{Ratio, Span};
 
@@ -14,14 +13,15 @@ const FRAMES_MAX: usize = seaworthy_record::record::Site::FRAMES_MAX;
 /// Stalls one thread of each node: the next thread that reaches a matching lock, call, write or file
 /// operation. The other threads go on. The node may be down now. Only Go programs and servers have threads:
 /// the scenario is skipped for other nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("examples" = [
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(extend("examples" = [
     { "nodes": "leader", "after": "StoreLogs", "for": "1s" },
     { "nodes": 1, "before": "Lock", "at": ["state.go:96", "runLeader"], "nth": 2, "for": "420ms" },
     { "nodes": 2, "before": "Rename", "for": "100ms", "kill": true },
     { "nodes": 1, "site": { "action": "rename", "path": "*/db.tmp*" } },
-]))]
+])))]
 pub struct StallThread {
     /// The nodes.
     pub nodes: Target,
@@ -42,7 +42,7 @@ pub struct StallThread {
     pub site: Option<Box<FileSite>>,
     /// Stalls at the n-th match from now on. Default 1: the next match.
     #[serde(default = "first", skip_serializing_if = "is_first")]
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub nth: u32,
     /// How long. Default: until `release_threads`, the end of the process, or the liveness check.
     #[serde(rename = "for", default = "until_released", skip_serializing_if = "is_until_released")]
@@ -79,8 +79,9 @@ impl StallThread {
 }
 
 /// Returns the schema of `release_threads`, which no example scenario of the built-in node can show.
-pub(super) fn nodes_with_example(generator: &mut SchemaGenerator) -> Schema {
-    let mut schema = generator.subschema_for::<Nodes>();
+#[cfg(test)]
+pub(super) fn nodes_with_example(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+    let mut schema = generator.subschema_for::<super::Nodes>();
     schema.insert("examples".to_owned(), serde_json::json!(["all"]));
     schema
 }
@@ -138,13 +139,14 @@ schema!(Frames, {
 /// Stalls threads at random, until the next `stall_randomly` or the end. A site is a lock, call or write,
 /// together with the calls that led there. The step chooses a share of all sites, and the same ones on each
 /// node. The first visits of a site stall most often.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("examples" = [
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(extend("examples" = [
     { "nodes": "all", "sites": "5%", "longest": "1s" },
     { "nodes": "all", "sites": "5%", "kills": "10%" },
     { "nodes": 1, "sites": "100%", "at": "store.go:88", "longest": "30ms", "drag": true },
-]))]
+])))]
 pub struct StallRandomly {
     /// The nodes.
     pub nodes: Target,

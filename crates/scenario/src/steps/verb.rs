@@ -1,6 +1,7 @@
 //! The verb of a step as a value in a file.
 
 use super::{Step, VERBS};
+use crate::form::schema;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -41,16 +42,4 @@ impl<'de> Deserialize<'de> for Verb {
     }
 }
 
-impl schemars::JsonSchema for Verb {
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Verb".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        schemars::json_schema!({ "type": "string", "pattern": format!("^({})$", VERBS.join("|")) })
-    }
-}
+schema!(inline Verb, { "type": "string", "pattern": format!("^({})$", VERBS.join("|")) });

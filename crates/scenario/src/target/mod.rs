@@ -2,6 +2,8 @@
 
 mod parse;
 #[cfg(test)]
+pub(crate) mod schema;
+#[cfg(test)]
 mod tests;
 
 use crate::form::read_forms;
@@ -9,20 +11,20 @@ use crate::name::Name;
 use core::fmt;
 use serde::de::Error;
 use serde::{Deserialize, Serialize, Serializer};
-use serde_json::{Value, json};
 
 /// The most nodes a cluster may have.
 pub const NODES_MAX: u16 = 255;
 
 /// A set of nodes or clients, resolved each time it is used.
-#[derive(Clone, Debug, PartialEq, Eq, schemars::JsonSchema)]
-#[schemars(
-    transform = forms,
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(
+    transform = schema::forms,
     description = "Nodes, or clients where links are meant. Resolved each time it is used."
-)]
+))]
 pub enum Target {
     /// `2`: the node with this number, from 0.
-    Node(#[schemars(range(max = 254))] u16),
+    Node(#[cfg_attr(test, schemars(range(max = 254)))] u16),
     /// `[0, "leader"]`: all of these together.
     List(Vec<Self>),
     /// `leader`: the leader of the highest term among the nodes that are up.
@@ -74,12 +76,12 @@ pub enum Target {
     /// `clients`: every client of the workload and of calls.
     Clients,
     /// `client 0` or `client alice`: one client. Only links, pauses and counts accept clients.
-    Client(#[schemars(with = "String")] Client),
+    Client(#[cfg_attr(test, schemars(with = "String"))] Client),
     /// `role proxy` or `role proxy 0`: every node with this role in the server configuration; in the second
     /// form only the k-th of them, by number from 0.
     Role {
         /// The name of the role.
-        #[schemars(with = "String")]
+        #[cfg_attr(test, schemars(with = "String"))]
         name: Name,
         /// The number of one node within the role.
         ordinal: Option<u16>,
@@ -286,37 +288,3 @@ read_forms!(
     text = |text| text.parse().map_err(Error::custom),
     list = |items| Vec::deserialize(items).map(Target::List),
 );
-
-/// Returns the regular expression of a target as text. It cannot count brackets.
-pub(crate) fn pattern() -> String {
-    let word = r"[0-9]+|[a-z]([a-z0-9_]|\{round\})*";
-    let numbered = r"(leader\s+of\s+term|follower)\s+[0-9]+|role\s+[a-z][a-z0-9_]*(\s+[0-9]+)?";
-    let one = format!(r"{numbered}|m(in|aj)ority\s+with\s+leader|(client\s+)?({word})|\[\s*\]");
-    let item = format!(r"\s*(all\s+but\s+|(all\s+but)?\[\s*)*({one})[\s\]]*");
-    format!("{item}(,{item})*")
-}
-
-/// Turns the variants and their documentation ("`up`: every node that …") into forms with their meaning.
-fn forms(schema: &mut schemars::Schema) {
-    let variants =
-        schema.remove("oneOf").and_then(|variants| variants.as_array().cloned()).unwrap_or_default();
-    let form = |variant: &Value| {
-        let description = variant["description"].as_str().unwrap_or_default().replace('\n', " ");
-        let (written, meaning) = description.split_once("`: ").unwrap_or_default();
-        let written: Vec<&str> = written.trim_start_matches('`').split("` or `").collect();
-        let inner = variant["properties"].as_object().and_then(|fields| fields.values().next());
-
-        let mut form = match inner {
-            // Numbers and lists are not written as text.
-            Some(inner) if serde_json::from_str::<Value>(written[0]).is_ok() => inner.clone(),
-            Some(_) => {
-                json!({ "type": "string", "pattern": format!("^{}$", pattern()), "examples": written })
-            }
-            None => json!({ "const": written[0] }),
-        };
-        form["description"] = meaning.into();
-        form
-    };
-
-    schema.insert("anyOf".to_owned(), variants.iter().map(form).collect());
-}

@@ -199,7 +199,7 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
         files.into_iter().map(|(name, text)| (folder.join(name), text)).collect();
     check_new(&files)?;
     if !args.proptest && kind.is_none() {
-        files.push((folder.join(SCHEMA), format!("{:#}\n", seaworthy_scenario::schema())));
+        files.push((folder.join(SCHEMA), Bundle::installed().schema.to_string()));
     }
 
     let is_cargo_package = args.proptest || matches!(kind, Some(Adapter::Rust | Adapter::Tokio));

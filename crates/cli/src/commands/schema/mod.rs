@@ -3,6 +3,7 @@
 mod reference;
 
 use crate::args::{Schema, SchemaFormat};
+use crate::bundle::Bundle;
 use crate::input::files::{find, parse, read_text};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -24,11 +25,10 @@ pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure
         library.push(LibraryFile { path: file.to_string_lossy().replace('\\', "/"), text, scenario });
     }
 
+    let schema = Bundle::installed().schema;
     match args.format {
-        SchemaFormat::Json => {
-            output.json(&serde_json::to_string_pretty(&seaworthy_scenario::schema()).unwrap_or_default())?;
-        }
-        SchemaFormat::Markdown => output.raw(reference(&library).as_bytes())?,
+        SchemaFormat::Json => output.json(&schema.trim_end())?,
+        SchemaFormat::Markdown => output.raw(reference(schema, &library).as_bytes())?,
     }
     Ok(Exit::Clean)
 }

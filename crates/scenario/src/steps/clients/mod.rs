@@ -5,19 +5,18 @@ mod check;
 use crate::defaults::{is_within_default, is_yes, within_default, yes};
 use crate::inline::{InlineField, with_inline_field};
 use crate::name::Name;
-use crate::shorthand::{or, shorthand, tagged, written_in_full};
+use crate::shorthand::{shorthand, tagged, written_in_full};
 use crate::steps::Checker;
-use crate::steps::links::or_target;
 use crate::steps::{Key, ReadKind, StepValue, WITHIN_DEFAULT};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// The operation of a call.
 // Separate from `kv::Operation`, because files name keys by text and cannot open or close sessions.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Operation {
     /// Reads the value.
     Get(Keyed),
@@ -65,8 +64,9 @@ impl Operation {
 }
 
 /// The kind of an operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum OperationKind {
     /// A read.
     Get,
@@ -85,9 +85,10 @@ pub enum OperationKind {
 }
 
 /// A key: as text, or an object with `key`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Keyed", transform = or_key)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Keyed", transform = crate::transforms::or_key))]
 pub struct Keyed {
     /// The key.
     pub key: Key,
@@ -95,47 +96,45 @@ pub struct Keyed {
 
 shorthand!(Keyed, "a key as text, or an object with `key`", Key, |key| Keyed { key }, |full| Some(&full.key));
 
-fn or_key(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "$ref": "#/$defs/Key" }));
-}
-
 /// A key and the text to write.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct KeyValue {
     /// The key.
     pub key: Key,
     /// The text, at most 1000 bytes.
-    #[schemars(length(max = 1_000))]
+    #[cfg_attr(test, schemars(length(max = 1_000)))]
     pub value: String,
 }
 
 /// Writes a value if the current one is as expected.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CompareAndSwap {
     /// The key.
     pub key: Key,
     /// The expected current value. Absent: there must be none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(max = 1_000))]
+    #[cfg_attr(test, schemars(length(max = 1_000)))]
     pub expected: Option<String>,
     /// The text to write, at most 1000 bytes.
-    #[schemars(length(max = 1_000))]
+    #[cfg_attr(test, schemars(length(max = 1_000)))]
     pub value: String,
 }
 
 /// The answer that a call must get.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", rename_all = "snake_case")]
-#[schemars(rename = "CallAnswer")]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "CallAnswer"))]
 pub enum CallAnswer {
     /// The operation was done; for a `get` or `delete`, there was a value.
     Ok,
     /// The value read, or the one that a `cas` found instead of the expected one. For `execute` and `query`,
     /// the answer in JSON, with sorted keys and without spaces.
     #[serde(deserialize_with = "expected_value")]
-    #[schemars(with = "String")]
+    #[cfg_attr(test, schemars(with = "String"))]
     Value(String),
     /// A `cas` did nothing, because the value was not the expected one.
     Mismatch,
@@ -159,8 +158,9 @@ fn expected_value<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<S
 }
 
 /// The result of a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum CallOutcome {
     /// The operation was done, or a value was read.
     Ok,
@@ -177,9 +177,9 @@ pub enum CallOutcome {
 }
 
 /// Lets a client make one call.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Call")]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Call"))]
 pub struct Call {
     /// The client that calls. Each name is one client with its own session and one call at a time; other
     /// steps refer to it with a target such as `"client alice"`. Default: `caller`.
@@ -189,10 +189,10 @@ pub struct Call {
     /// Absent: the client looks for the leader, as clients of a workload do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(alias = "nodes")]
-    #[schemars(extend("also" = "nodes"))]
+    #[cfg_attr(test, schemars(extend("also" = "nodes")))]
     pub to: Option<Target>,
     /// The operation.
-    #[schemars(extend("inline" = "Operation"))]
+    #[cfg_attr(test, schemars(extend("inline" = "Operation")))]
     pub op: Operation,
     /// How a `get` or `query` is served. Absent: through the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -249,9 +249,10 @@ fn is_caller(name: &Name) -> bool {
 }
 
 /// Clients of the workload: a target, or an object with `clients`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "ClientSet", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "ClientSet", transform = crate::transforms::or_target))]
 pub struct ClientSet {
     /// The clients of the workload. The clients of `call` steps cannot be named here. Default: all clients of
     /// the workload.
@@ -269,9 +270,10 @@ shorthand!(
 
 /// Waits until clients have finished all their operations. The scenario fails if they have not in time.
 /// Takes a target, or an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "AwaitClients", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "AwaitClients", transform = crate::transforms::or_target))]
 pub struct AwaitClients {
     /// The clients. Default: clients.
     #[serde(skip_serializing_if = "Option::is_none")]

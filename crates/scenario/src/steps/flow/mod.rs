@@ -7,31 +7,27 @@ pub use check::STEPS_MAX;
 use crate::defaults::{WITHIN_DEFAULT, is_one, is_within_default, one, within_default};
 use crate::inline::with_inline_field;
 use crate::name::Name;
-use crate::shorthand::{or, shorthand, written_in_full};
+use crate::shorthand::{shorthand, written_in_full};
 use crate::steps::Checker;
 use crate::steps::predicate::{Predicate, THAT};
 use crate::steps::{Sleep, Step, StepValue};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
 use sim_core::Span;
 
 /// Fails the scenario unless a predicate holds now. Takes the predicate, or an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Assert", transform = or_predicate)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Assert", transform = crate::transforms::or_predicate))]
 pub struct Assert {
     /// The predicate.
-    #[schemars(extend("inline" = "Predicate"))]
+    #[cfg_attr(test, schemars(extend("inline" = "Predicate")))]
     pub that: Predicate,
     /// Binds the node that the predicate is about to a name: the leader of `single_leader`, or the node that
     /// has `printed` a line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bind: Option<Name>,
-}
-
-fn or_predicate(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "$ref": "#/$defs/Predicate" }));
 }
 
 impl Serialize for Assert {
@@ -51,11 +47,12 @@ with_inline_field!(
 );
 
 /// Repeats steps.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Repeat {
     /// How often, 1 to 1000.
-    #[schemars(range(min = 1, max = 1_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000)))]
     pub times: u32,
     /// The steps to repeat. `{round}` in any of their texts (commands, keys, values, names and notes, but not
     /// numbers or durations) is the number of the round, from 1; in a nested `repeat`, that of the inner one.
@@ -63,13 +60,14 @@ pub struct Repeat {
 }
 
 /// One branch of a `choose`: a list of steps, or an object with `steps`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Branch", transform = or_steps)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Branch", transform = crate::transforms::or_steps))]
 pub struct Branch {
     /// The weight of this branch, 1 to 1000000. Default 1.
     #[serde(default = "one", skip_serializing_if = "is_one")]
-    #[schemars(range(min = 1, max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 1_000_000)))]
     pub weight: u32,
     /// The steps. May be empty.
     pub steps: Vec<Step>,
@@ -80,17 +78,13 @@ shorthand!(Branch, "a list of steps, or an object with `steps`", Vec<Step>, |ste
     steps
 });
 
-fn or_steps(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "type": "array", "items": { "$ref": "#/$defs/Step" } }));
-}
-
 /// Runs steps depending on a predicate.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "If")]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "If"))]
 pub struct If {
     /// The predicate.
-    #[schemars(extend("inline" = "Predicate"))]
+    #[cfg_attr(test, schemars(extend("inline" = "Predicate")))]
     pub that: Predicate,
     /// The steps if it holds now.
     pub then: Vec<Step>,
@@ -103,12 +97,13 @@ written_in_full!(If);
 with_inline_field!(If, THAT, "an object with a predicate and `then`");
 
 /// Waits until a predicate holds, for a limited time. Takes the predicate, or an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Until", transform = or_predicate)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Until", transform = crate::transforms::or_predicate))]
 pub struct Until {
     /// The predicate.
-    #[schemars(extend("inline" = "Predicate"))]
+    #[cfg_attr(test, schemars(extend("inline" = "Predicate")))]
     pub that: Predicate,
     /// How long to wait. Default 5s.
     #[serde(default = "within_default", skip_serializing_if = "is_within_default")]
@@ -128,16 +123,16 @@ with_inline_field!(
 );
 
 /// Lets time pass while a predicate must hold. The scenario fails as soon as it does not.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Always")]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Always"))]
 pub struct Always {
     /// The predicate.
-    #[schemars(extend("inline" = "Predicate"))]
+    #[cfg_attr(test, schemars(extend("inline" = "Predicate")))]
     pub that: Predicate,
     /// How long.
     #[serde(rename = "for", alias = "during")]
-    #[schemars(extend("also" = "during"))]
+    #[cfg_attr(test, schemars(extend("also" = "during")))]
     pub during: Span,
 }
 
@@ -145,50 +140,49 @@ written_in_full!(Always);
 with_inline_field!(Always, THAT, "an object with a predicate and `for`");
 
 /// Binds the current nodes of a target to a name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Bind {
     /// The name. Binding it again replaces its nodes.
     pub name: Name,
     /// The nodes. If the target is a single leader, the name also remembers its term.
     #[serde(alias = "nodes")]
-    #[schemars(extend("also" = "nodes"))]
+    #[cfg_attr(test, schemars(extend("also" = "nodes")))]
     pub to: Target,
 }
 
 /// Binds random distinct nodes to a name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Pick {
     /// The name.
     pub name: Name,
     /// How many nodes, 1 to 255. The scenario fails if there are fewer to choose from.
-    #[schemars(range(min = 1, max = 255))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 255)))]
     pub count: u16,
     /// The nodes to choose from.
     #[serde(alias = "nodes")]
-    #[schemars(extend("also" = "nodes"))]
+    #[cfg_attr(test, schemars(extend("also" = "nodes")))]
     pub from: Target,
 }
 
 /// Ends the run here with success: skips the remaining steps and the liveness check.
 /// Takes a reason, or an object with `why`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "Stop", transform = or_text)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Stop", transform = crate::transforms::or_short_text))]
 pub struct Stop {
     /// The reason, in one line of at most 200 characters.
-    #[schemars(length(max = 200))]
+    #[cfg_attr(test, schemars(length(max = 200)))]
     pub why: String,
 }
 
 shorthand!(Stop, "the reason to stop, or an object with `why`", String, |why| Stop { why }, |full| Some(
     &full.why
 ));
-
-fn or_text(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "type": "string", "maxLength": 200 }));
-}
 
 impl Step {
     /// Returns the predicate of an `until`, `try_until`, `assert`, `always` or `if`.

@@ -4,17 +4,17 @@ use crate::message_kind::MessageKind;
 use crate::name::Name;
 use crate::steps::{CallOutcome, OperationKind, ReadKind, ReadOutcome};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
 /// The number of nodes of a target. At least one bound is required.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct CountOf {
     /// The target whose nodes are counted.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// At least this many.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -28,8 +28,9 @@ pub struct CountOf {
 }
 
 /// The number of messages sent. At least one bound is required.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Messages {
     /// Only messages of this kind.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -55,8 +56,9 @@ pub struct Messages {
 }
 
 /// The bytes of messages sent. At least one bound is required.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MessageBytes {
     /// Only messages of this kind.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -82,8 +84,9 @@ pub struct MessageBytes {
 }
 
 /// The virtual time that has passed. At least one bound is required.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Elapsed {
     /// Since this mark. Default: since the beginning.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -98,8 +101,9 @@ pub struct Elapsed {
 
 /// The number of client calls. `outcome` counts only those with a certain result. At least one bound is
 /// required.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Calls {
     /// Only calls by these clients. Default: all clients.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -123,13 +127,14 @@ pub struct Calls {
 
 /// The number of reads that bypass the log. `outcome` counts only those with a certain result. At least one
 /// bound is required.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Reads {
     /// Only reads requested from these nodes. Default: all nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "nodes", alias = "at")]
-    #[schemars(extend("also" = "at"))]
+    #[cfg_attr(test, schemars(extend("also" = "at")))]
     pub at: Option<Target>,
     /// Only reads of this kind.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -149,8 +154,9 @@ pub struct Reads {
 }
 
 /// The number of times that a node became leader. At least one bound is required.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LeadersElected {
     /// Since this mark. Default: since the beginning.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -166,8 +172,9 @@ pub struct LeadersElected {
 /// The longest time between two answers to any clients, or since the last one. Only time in which a client
 /// waits counts. At least one bound is required.
 // Separate from `Elapsed`, because the JSON schema has a definition with its own description for each.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct WithoutService {
     /// Since this mark. Default: since the beginning.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -3,17 +3,16 @@
 use crate::bounds::TermRef;
 use crate::name::Name;
 use crate::shorthand::shorthand;
-use crate::steps::or_target;
 use crate::target::Target;
-use schemars::JsonSchema;
 use seaworthy_record::record::Role;
 use serde::{Deserialize, Serialize};
 
 /// There is a leader among the checked nodes, and no two of them lead the same term. The leader of the latest
 /// term counts, even if a node that does not lead is in a higher term. `bind` names that leader and remembers
 /// its term. Write `is` for the node that must lead, and `nodes` for the nodes to check.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SingleLeader {
     /// The leader is none of these.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -24,7 +23,7 @@ pub struct SingleLeader {
     /// The nodes to check. Default: connected.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "nodes", alias = "among")]
-    #[schemars(extend("also" = "among"))]
+    #[cfg_attr(test, schemars(extend("also" = "among")))]
     pub among: Option<Target>,
     /// The leader's term is above the one remembered under this name.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -35,40 +34,43 @@ pub struct SingleLeader {
 }
 
 /// The nodes to check. Takes a target, or an object with `nodes`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "Among", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Among", transform = crate::transforms::or_target))]
 pub struct Among {
     /// The nodes to check. Default: connected.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "nodes", alias = "among")]
-    #[schemars(extend("also" = "among"))]
+    #[cfg_attr(test, schemars(extend("also" = "among")))]
     pub among: Option<Target>,
 }
 
 shorthand!(Among, "a target, or an object with `nodes`", Target, |nodes| Among { among: Some(nodes) });
 
 /// The nodes to check.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Of", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Of", transform = crate::transforms::or_target))]
 pub struct Of {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
 }
 
 shorthand!(Of, "a target, or an object with `nodes`", Target, |nodes| Of { of: nodes });
 
 /// The term of a node; 0 while it is down. At least one bound is required.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct TermIs {
     /// The nodes to check. Each must match. Default: leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Option<Target>,
     /// The term is above this number or the term remembered under this name.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -82,12 +84,13 @@ pub struct TermIs {
 }
 
 /// The role of a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RoleIs {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// The role.
     pub is: Role,
@@ -97,12 +100,13 @@ pub struct RoleIs {
 }
 
 /// The vote of a node in its term.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct VoteIs {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// The one candidate it voted for, or null if it has not voted.
     #[serde(deserialize_with = "Option::deserialize")]

@@ -1,17 +1,17 @@
 //! Predicates about logs and files.
 
 use crate::bounds::{Count, IndexRef};
-use crate::shorthand::{or, shorthand};
+use crate::shorthand::shorthand;
 use crate::steps::File;
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// All nodes, or a number of them, have applied a command. Takes the command as text, or an object. If it was
 /// proposed several times, any of its entries counts. A node that is down has applied nothing.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "Committed", transform = command_text)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Committed", transform = crate::transforms::or_text))]
 pub struct Committed {
     /// The command.
     pub command: String,
@@ -21,7 +21,7 @@ pub struct Committed {
     /// The nodes to check. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "nodes", alias = "among")]
-    #[schemars(extend("also" = "among"))]
+    #[cfg_attr(test, schemars(extend("also" = "among")))]
     pub among: Option<Target>,
 }
 
@@ -32,16 +32,17 @@ shorthand!(Committed, "a command as text, or an object with `command`", String, 
 });
 
 /// No node has applied a command since it last started. Takes the command as text, or an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "NotCommitted", transform = command_text)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "NotCommitted", transform = crate::transforms::or_text))]
 pub struct NotCommitted {
     /// The command.
     pub command: String,
     /// The nodes to check. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "nodes", alias = "among")]
-    #[schemars(extend("also" = "among"))]
+    #[cfg_attr(test, schemars(extend("also" = "among")))]
     pub among: Option<Target>,
 }
 
@@ -53,18 +54,15 @@ shorthand!(
     |full| full.among.is_none().then_some(&full.command)
 );
 
-fn command_text(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "type": "string" }));
-}
-
 /// The entries of a node's log up to one of its indexes, without empty entries. Compacted entries count too,
 /// if they are among the last 4096 that were applied. Give `are`, or at least one of `end_with` and `count`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Entries {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// Up to which index: `commit`, `applied`, `last` (default), `base` or `snapshot`.
     #[serde(default = "Which::last", skip_serializing_if = "Which::is_last")]
@@ -81,15 +79,16 @@ pub struct Entries {
 }
 
 /// A command is applied at an index on at least one node. Takes the index, or an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "CommittedAt", transform = or_index)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "CommittedAt", transform = crate::transforms::or_index))]
 pub struct CommittedAt {
     /// The command. Absent: any command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
     /// The index in the log, from 1.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub index: u64,
 }
 
@@ -98,17 +97,14 @@ shorthand!(CommittedAt, "an index, or an object with `index`", u64, |index| Comm
     index
 });
 
-fn or_index(schema: &mut schemars::Schema) {
-    or(schema, &serde_json::json!({ "type": "integer", "minimum": 1 }));
-}
-
 /// An index of a node's log; 0 while the node is down. At least one bound is required.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct IndexIs {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// The index is at least this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -119,8 +115,9 @@ pub struct IndexIs {
 }
 
 /// One of a node's indexes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Which {
     /// The last entry known to be committed.
     Commit,
@@ -147,12 +144,13 @@ impl Which {
 /// One of a node's indexes: commit, applied, last, base or snapshot. At least one bound is required: a
 /// number, or the name of a mark. A mark stands for the highest index of this kind that any node had when the
 /// mark was set.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Index {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// Which index: `commit`, `applied`, `last`, `base` or `snapshot`.
     pub which: Which,
@@ -169,12 +167,13 @@ pub struct Index {
 
 /// Index and term of the last entry of a node's log, or of its snapshot if the log is empty. At least one of
 /// the two is required.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LastEntry {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// Its index; 0 for an empty log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -185,12 +184,13 @@ pub struct LastEntry {
 }
 
 /// A number that each node has. At least one bound is required.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Amount {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// At least this many.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -204,12 +204,13 @@ pub struct Amount {
 }
 
 /// The size of a node's files in bytes. At least one bound is required.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct DiskBytes {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// Only this file. Default: all files.
     #[serde(default, skip_serializing_if = "Option::is_none")]

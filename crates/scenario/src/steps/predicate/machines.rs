@@ -1,18 +1,18 @@
 //! Predicates about state machines and clients.
 
 use crate::shorthand::shorthand;
-use crate::steps::{Key, or_target};
+use crate::steps::Key;
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The value of a key in the state machine of a node: give either `equals` or `"absent": true`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ValueIs {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// The key.
     pub key: Key,
@@ -26,9 +26,10 @@ pub struct ValueIs {
 
 /// Clients have finished: each call was answered or given up, and no other follows. Takes a target, or an
 /// object with `clients`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", default, deny_unknown_fields)]
-#[schemars(rename = "ClientsDone", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "ClientsDone", transform = crate::transforms::or_target))]
 pub struct ClientsDone {
     /// The clients to check. Default: clients.
     #[serde(skip_serializing_if = "Option::is_none")]

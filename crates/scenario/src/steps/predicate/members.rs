@@ -1,23 +1,22 @@
 //! Predicates about configurations.
 
 use crate::shorthand::shorthand;
-use crate::steps::or_target;
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The configuration in effect on a node, or the one in its log at an index. At least one of `voters`,
 /// `outgoing`, `learners` and `absent` is required. An empty list means none.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MembersAre {
     /// The nodes to check. Each must match.
     #[serde(rename = "nodes", alias = "of")]
-    #[schemars(extend("also" = "of"))]
+    #[cfg_attr(test, schemars(extend("also" = "of")))]
     pub of: Target,
     /// Checks the configuration in the log at this index, from 1, instead of the one in effect.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub at: Option<u64>,
     /// Its voters are exactly these; in a joint configuration, those of the new one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -34,8 +33,9 @@ pub struct MembersAre {
 }
 
 /// The role of a node in a configuration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum Membership {
     /// Its vote counts.
     Voter,
@@ -45,9 +45,10 @@ pub enum Membership {
 
 /// Whether nodes are in the configuration in effect on other nodes. Takes a target, or an object with
 /// `nodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "InConfig", transform = or_target)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "InConfig", transform = crate::transforms::or_target))]
 pub struct InConfig {
     /// The nodes to look for in the configuration. Each must match.
     pub nodes: Target,

@@ -26,16 +26,16 @@ pub use words::{BoundNodes, PredicateWords};
 
 use crate::bounds::Count;
 use crate::inline::{InlineField, with_inline_field};
-use crate::shorthand::{or_word, tagged, written_in_full};
+use crate::shorthand::{tagged, written_in_full};
 use crate::target::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A condition on the cluster at one moment. Predicates without options may be written as a bare word.
 /// One that cannot be evaluated, for example because of a random target, fails its step wherever it stands.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", rename_all = "snake_case")]
-#[schemars(rename = "Predicate", transform = words)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Predicate", transform = crate::transforms::bare_predicates))]
 pub enum Predicate {
     /// There is a leader among the checked nodes, and no two of them lead the same term. The leader of the
     /// latest term counts.
@@ -44,7 +44,7 @@ pub enum Predicate {
     NoLeader(Among),
     /// The leader that `single_leader` finds among the connected nodes is one of these.
     #[serde(deserialize_with = "crate::steps::nodes")]
-    #[schemars(with = "crate::steps::Nodes")]
+    #[cfg_attr(test, schemars(with = "crate::steps::Nodes"))]
     LeaderIs(Target),
     /// The term of a node.
     Term(TermIs),
@@ -135,15 +135,15 @@ pub enum Predicate {
 
 /// A promise of the built-in node that Raft does not make, such as a number of messages. Only the built-in
 /// node is checked against it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
-#[schemars(rename = "BuiltinOnly")]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "BuiltinOnly"))]
 pub struct BuiltinOnly {
     /// The predicate.
-    #[schemars(extend("inline" = "Predicate"))]
+    #[cfg_attr(test, schemars(extend("inline" = "Predicate")))]
     pub that: Box<Predicate>,
     /// Why another correct Raft may differ, in one line of at most 200 characters.
-    #[schemars(length(min = 1, max = 200))]
+    #[cfg_attr(test, schemars(length(min = 1, max = 200)))]
     pub why: String,
 }
 
@@ -155,22 +155,6 @@ pub(crate) const THAT: InlineField =
     InlineField { name: "that", variants: Predicate::NAMES, what: "predicate; `all` takes several" };
 
 tagged!(Predicate, "one predicate, such as \"single_leader\" or {\"committed\": \"x\"}");
-
-/// Describes a predicate, with the forms that are a bare word.
-fn words(schema: &mut schemars::Schema) {
-    or_word(
-        schema,
-        &[
-            "single_leader",
-            "no_leader",
-            "terms_agree",
-            "logs_equal",
-            "synced",
-            "machine_equal",
-            "clients_done",
-        ],
-    );
-}
 
 impl Predicate {
     /// The names of all predicates, in the order of the variants.

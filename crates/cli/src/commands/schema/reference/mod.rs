@@ -1,18 +1,20 @@
 //! Writes the reference of scenario files as Markdown, from their schema and from example scenarios.
 //!
-//! It is in the program because users ask for it with `schema --format markdown`.
+//! It is in the program because users ask for it with `schema --format markdown`, also with examples from
+//! their own scenarios.
 //!
 //! This module lays out the page. The text about a field is the documentation of its type.
 
 mod examples;
 mod groups;
+mod names;
 #[cfg(test)]
 mod tests;
 mod words;
 
 use examples::Examples;
 use groups::{Group, title};
-use seaworthy_scenario::{Predicate, STEP_GROUPS, Scenario, Step, documented_schema, one_line, shortest};
+use seaworthy_scenario::{Predicate, STEP_GROUPS, Scenario, Step, one_line, shortest};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use words::{
@@ -72,9 +74,10 @@ pub(super) struct LibraryFile {
     pub(super) scenario: Scenario,
 }
 
-/// Returns the reference. Without example files there are no examples.
-pub(super) fn reference(library: &[LibraryFile]) -> String {
-    let schema = documented_schema();
+/// Returns the reference for the text of the schema. Without example files there are no examples.
+pub(super) fn reference(schema: &str, library: &[LibraryFile]) -> String {
+    let mut schema: Value = serde_json::from_str(schema).expect("the schema is JSON");
+    names::keep_regular(&mut schema);
     let Some(definitions) = schema.get("$defs").and_then(Value::as_object) else {
         unreachable!("the types of a scenario have names");
     };

@@ -2,8 +2,10 @@
 
 use super::*;
 
+const SCHEMA: &str = include_str!("../../../../../../scenarios/scenario.schema.json");
+
 fn names(kind: &str) -> Vec<String> {
-    let schema = documented_schema();
+    let schema: Value = serde_json::from_str(SCHEMA).unwrap();
     let forms = alternatives(&schema["$defs"][kind]).iter().flat_map(alternatives);
     let name = |form: &Value| match form.get("const") {
         Some(word) => word.as_str().map(ToOwned::to_owned),
@@ -35,7 +37,7 @@ fn a_step_is_told_with_how_it_is_used_and_its_fields() {
         "steps": [{ "until": { "that": "synced", "within": "2s" } }, { "crash": 0 }] }"#;
     let scenario = Scenario::parse("x.json", text).unwrap();
     let library = [LibraryFile { path: "../scenarios/x.json".to_owned(), text: text.to_owned(), scenario }];
-    let page = reference(&library);
+    let page = reference(SCHEMA, &library);
     let until = section(&page, "#### `until`");
     let beginning = "Waits until a predicate holds. The scenario fails if it does not in time. Takes the \
         predicate, or an object.\n\n\
@@ -45,7 +47,7 @@ fn a_step_is_told_with_how_it_is_used_and_its_fields() {
     assert!(until.contains("| `that` | [predicate](#predicates), required | The predicate. |"), "{until}");
     assert!(until.contains("| `within` | duration | How long to wait. Default 5s. |"), "{until}");
     assert!(section(&page, "#### `synced`").contains("- `\"synced\"` in [x.json]"));
-    assert!(!reference(&[]).contains("x.json"));
+    assert!(!reference(SCHEMA, &[]).contains("x.json"));
     // An option that no file sets is shown with its default.
     let raft = section(&page, "### Raft options");
     assert!(raft.contains("| `pre_vote` | `true` or `false` | `true` |"), "{raft}");
@@ -54,7 +56,7 @@ fn a_step_is_told_with_how_it_is_used_and_its_fields() {
 
 #[test]
 fn what_is_shared_is_told_once_and_linked() {
-    let page = reference(&[]);
+    let page = reference(SCHEMA, &[]);
     assert!(
         section(&page, "#### `restart`")
             .contains("Takes a [target](#target), or an object with it as `nodes`.")

@@ -1,7 +1,7 @@
 //! Describes a schema in words: the kind of a value, and tables of its fields or forms.
 
 use super::groups::{rank, title};
-use seaworthy_scenario::ALSO_KEYWORD;
+use super::names::ALSO_KEYWORD;
 use serde_json::{Map, Value};
 use sim_core::text::{DURATION, PERCENTAGE};
 
