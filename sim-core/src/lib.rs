@@ -33,7 +33,7 @@
 //! | `panics/` | how a process dies |
 //! | `program/`, `run_state.rs` | the interface to whole programs; a value that all processes of a run share |
 //! | `id.rs`, `time.rs`, `stats.rs` | IDs, virtual time, and the counters of a run |
-//! | `text.rs`, `order.rs`, `small_map.rs` | values as text; sorting; small maps and sets |
+//! | `text.rs`, `order.rs`, `small_map*.rs` | values as text; sorting; small maps and sets |
 
 mod bandwidth;
 mod bits;
@@ -60,6 +60,8 @@ mod run_state;
 mod simulation;
 #[doc(hidden)]
 pub mod small_map;
+#[cfg(feature = "serde")]
+mod small_map_serde;
 mod stats;
 mod stream;
 pub mod tcp;

@@ -16,9 +16,19 @@ pub fn sort<T: Ord>(items: &mut [T]) {
     sort_by(items, T::cmp);
 }
 
-fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
+/// Sorts by a comparison. Equal items keep their order.
+pub fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
     for (one, other) in swaps(items.len(), &|one, other| compare(&items[one], &items[other])) {
         items.swap(one, other);
+    }
+}
+
+/// Keeps the entries whose values `keep` accepts. Each use of `BTreeMap::retain` adds its own code to remove.
+pub fn retain_values<K: Ord, V>(map: &mut BTreeMap<K, V>, keep: &dyn Fn(&mut V) -> bool) {
+    for (key, mut value) in core::mem::take(map) {
+        if keep(&mut value) {
+            map.insert(key, value);
+        }
     }
 }
 
