@@ -5,6 +5,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserializer, Error, Visitor};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
+use sim_core::order::map_of;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -66,7 +67,7 @@ pub(crate) fn optional_settings<'de, D: Deserializer<'de>>(
 }
 
 fn texts(settings: BTreeMap<String, SettingText>) -> BTreeMap<String, String> {
-    settings.into_iter().map(|(name, SettingText(text))| (name, text)).collect()
+    map_of(settings.into_iter().map(|(name, SettingText(text))| (name, text)))
 }
 
 impl<'de> Deserialize<'de> for SettingText {

@@ -37,7 +37,9 @@ fn add_other_names(object: &mut Schema, definitions: &Value) {
     for (name, field) in fields.iter_mut() {
         let Value::Object(field) = field else { continue };
         if let Some(Value::String(other)) = field.remove(ALSO_KEYWORD) {
-            others.push((name.clone(), Map::from_iter([(other, field.clone().into())])));
+            let mut renamed = Map::new();
+            renamed.insert(other, field.clone().into());
+            others.push((name.clone(), renamed));
         } else if let Some(Value::String(definition)) = field.remove(INLINE) {
             others.push((name.clone(), variants(&definitions[definition])));
         }

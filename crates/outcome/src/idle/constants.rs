@@ -5,7 +5,7 @@ use seaworthy_scenario::{
     Messages, Predicate, Reads, Target, TermIs, WithoutService,
 };
 use sim_core::Span;
-use sim_core::order::set_of;
+use sim_core::small_map::SmallSet;
 
 /// Returns which predicate is constant in a cluster of this many nodes, why, and the correction. Does not
 /// look at its parts.
@@ -41,7 +41,7 @@ pub(super) fn why_constant(predicate: &Predicate, nodes: u16) -> Option<String> 
 
 /// Returns the number of nodes of a target that lists them.
 fn size(target: &Target) -> Option<u64> {
-    Some(set_of(target.literal()?).len() as u64)
+    Some(SmallSet::from_iter(target.literal()?).len() as u64)
 }
 
 /// Returns the bounds on a number that has no natural limit, if all of them are written as numbers.

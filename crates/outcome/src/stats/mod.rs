@@ -10,6 +10,7 @@ pub use situations::{Estimate, Situations};
 
 use seaworthy_checker::oracles::Judge;
 use seaworthy_record::record::Record;
+use sim_core::small_map::SmallMap;
 use sim_core::{Span, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -32,6 +33,14 @@ pub const DISK_FAULTS: [&str; 11] = [
 pub fn add_counts<K: Ord + Clone>(sums: &mut BTreeMap<K, u64>, next: &BTreeMap<K, u64>) {
     for (key, count) in next {
         let sum = sums.entry(key.clone()).or_default();
+        *sum = sum.saturating_add(*count);
+    }
+}
+
+/// Adds counts as [`add_counts`] does, for a type of key that has few values.
+pub(crate) fn add_few_counts<K: Ord + Copy>(sums: &mut SmallMap<K, u64>, next: &SmallMap<K, u64>) {
+    for (key, count) in next {
+        let sum = sums.get_or_default(*key);
         *sum = sum.saturating_add(*count);
     }
 }

@@ -6,7 +6,8 @@ use crate::warning::{RunWarningKind, WarningFacts, WarningLine, some_names};
 use core::cmp::Reverse;
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::Scenario;
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallSet;
 
 impl WarningSum {
     /// Returns the lines about all warnings of `total` runs, the worst first. With the scenario, those of
@@ -92,7 +93,8 @@ impl WarningSum {
         if self.runs(RunWarningKind::NodeStayedDown) > 0 {
             parts.push(RunWarningKind::NodeStayedDown.summary().to_string());
         }
-        let of_server = set_of(self.suspicions().filter_map(|(warning, _)| warning.warning_kind()));
+        let of_server =
+            SmallSet::from_iter(self.suspicions().filter_map(|(warning, _)| warning.warning_kind()));
         parts.extend(of_server.iter().map(ToString::to_string));
         (!parts.is_empty()).then(|| parts.join("; "))
     }

@@ -15,14 +15,14 @@ pub use parts::{IdleRuns, KindCounts};
 pub use steps::{AlwaysIdle, StepEffects};
 
 use crate::outcome::Outcome;
-use crate::stats::add_counts;
+use crate::stats::add_few_counts;
 use crate::warning::{RunWarning, RunWarningKind, ServerWarning, WarningFacts, WarningKind};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_scenario::{Drill, Seed};
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// The most cases of one kind, or of one kind of server warning. Those of steps are bounded by the scenario.
 const CASES_MAX: usize = 12;
@@ -30,7 +30,7 @@ const CASES_MAX: usize = 12;
 /// The warnings of many runs: for each kind, the number of runs and an example.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct WarningSum(BTreeMap<RunWarningKind, KindSum>);
+pub struct WarningSum(SmallMap<RunWarningKind, KindSum>);
 
 /// The runs with a warning of one kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,14 +42,14 @@ struct KindSum {
     #[serde(skip_serializing_if = "Option::is_none")]
     trial: Option<String>,
     /// In how many runs it concerned each property.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    properties: BTreeMap<Property, u64>,
+    #[serde(skip_serializing_if = "SmallMap::is_empty")]
+    properties: SmallMap<Property, u64>,
     /// In how many runs each cause waived a property.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    causes: BTreeMap<Cause, u64>,
+    #[serde(skip_serializing_if = "SmallMap::is_empty")]
+    causes: SmallMap<Cause, u64>,
     /// In how many runs each rule gave a note.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    rules: BTreeMap<RuleId, u64>,
+    #[serde(skip_serializing_if = "SmallMap::is_empty")]
+    rules: SmallMap<RuleId, u64>,
     /// The cases with the lowest keys, in their order. Such a case is never dropped, so its count is exact.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     cases: Vec<Case>,
@@ -211,9 +211,9 @@ impl KindSum {
             self.seed = *seed;
             self.trial.clone_from(trial);
         }
-        add_counts(&mut self.properties, properties);
-        add_counts(&mut self.causes, causes);
-        add_counts(&mut self.rules, rules);
+        add_few_counts(&mut self.properties, properties);
+        add_few_counts(&mut self.causes, causes);
+        add_few_counts(&mut self.rules, rules);
 
         self.has_more |= has_more;
         for case in cases {
@@ -232,7 +232,7 @@ impl WarningSum {
     fn of_run(warnings: &[RunWarning], seed: Seed) -> Self {
         let mut sum = Self::default();
         for warning in warnings {
-            sum.0.entry(warning.kind()).or_default().include(warning, seed);
+            sum.0.get_or_default(warning.kind()).include(warning, seed);
         }
         sum
     }
@@ -257,7 +257,7 @@ impl WarningSum {
     /// Adds other runs.
     pub fn merge(&mut self, next: &Self) {
         for (kind, sum) in &next.0 {
-            self.0.entry(*kind).or_default().merge(sum);
+            self.0.get_or_default(*kind).merge(sum);
         }
     }
 
@@ -286,15 +286,15 @@ impl WarningSum {
 
     /// Returns the properties that warnings of this kind concern, each with its number of runs.
     #[must_use]
-    pub fn properties(&self, kind: RunWarningKind) -> &BTreeMap<Property, u64> {
-        static NONE: BTreeMap<Property, u64> = BTreeMap::new();
+    pub fn properties(&self, kind: RunWarningKind) -> &SmallMap<Property, u64> {
+        static NONE: SmallMap<Property, u64> = SmallMap::new();
         self.0.get(&kind).map_or(&NONE, |sum| &sum.properties)
     }
 
     /// Returns the causes of waivers, each with its number of runs.
     #[must_use]
-    pub fn causes(&self) -> &BTreeMap<Cause, u64> {
-        static NONE: BTreeMap<Cause, u64> = BTreeMap::new();
+    pub fn causes(&self) -> &SmallMap<Cause, u64> {
+        static NONE: SmallMap<Cause, u64> = SmallMap::new();
         self.0.get(&RunWarningKind::Waiver).map_or(&NONE, |sum| &sum.causes)
     }
 

@@ -7,7 +7,7 @@ use seaworthy_record::record::Cause;
 use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// The runs with a warning of one kind, without the warnings themselves.
 #[derive(Clone, Debug, Default)]
@@ -17,11 +17,11 @@ pub struct KindCounts {
     /// The seed of one of them.
     pub seed: Option<Seed>,
     /// In how many runs the warning concerned each property.
-    pub properties: BTreeMap<Property, u64>,
+    pub properties: SmallMap<Property, u64>,
     /// In how many runs each cause waived a property.
-    pub causes: BTreeMap<Cause, u64>,
+    pub causes: SmallMap<Cause, u64>,
     /// In how many runs each rule gave a note.
-    pub rules: BTreeMap<RuleId, u64>,
+    pub rules: SmallMap<RuleId, u64>,
 }
 
 /// The runs in which one step was idle.

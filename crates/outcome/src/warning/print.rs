@@ -7,7 +7,7 @@ use core::fmt;
 use seaworthy_record::record::{Cause, Recognition};
 use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_scenario::Scenario;
-use sim_core::order::set_of;
+use sim_core::small_map::SmallSet;
 
 /// The most properties or causes that a sentence names.
 pub(crate) const NAMED_MAX: usize = 3;
@@ -150,7 +150,7 @@ impl fmt::Display for RunWarning {
 pub fn some_names(properties: impl IntoIterator<Item = Property>) -> String {
     // These two matter most to users.
     let is_minor = |property| !matches!(property, Property::Durability | Property::Linearizability);
-    let sorted = set_of(properties.into_iter().map(|property| (is_minor(property), property)));
+    let sorted = SmallSet::from_iter(properties.into_iter().map(|property| (is_minor(property), property)));
     first_of(&sorted.into_iter().map(|(_, property)| property.name()).collect::<Vec<_>>())
 }
 

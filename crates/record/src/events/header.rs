@@ -7,6 +7,7 @@ use crate::record::DeclaredEvents;
 use crate::text::short;
 use serde_json::{Map, Value, json};
 use sim_core::ProcessId;
+use sim_core::small_map::SmallSet;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The value of the field `format`.
@@ -235,7 +236,7 @@ impl Header {
 
     /// Returns the nodes with these names, in ascending order.
     pub(super) fn list(&self, names: &[String]) -> Result<Vec<ProcessId>, String> {
-        let mut nodes = BTreeSet::new();
+        let mut nodes = SmallSet::new();
         for name in names {
             let node = self.node(name);
             let node = node.ok_or_else(|| format!("there is no node {}", inert_name(name)))?;

@@ -4,8 +4,9 @@ use crate::events::{Covered, Event, FoundOnDisk, Header, What};
 use crate::raft::{DiskState, LogState};
 use crate::record::{Hash64, Members, SnapshotFacts};
 use sim_core::ProcessId;
-use sim_core::order::{set_of, sort_by_key};
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::{SmallMap, SmallSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// By index and term: the hash of the log up to that entry.
@@ -78,18 +79,18 @@ impl InitialDisks {
         logs: &BTreeMap<ProcessId, LogState>,
         known: &Prefixes,
     ) -> Self {
-        let mut first_boots: BTreeMap<ProcessId, &FoundOnDisk> = BTreeMap::new();
+        let mut first_boots: SmallMap<ProcessId, &FoundOnDisk> = SmallMap::new();
         for Event { node, what, .. } in events.clone() {
             if let What::Boot(found) = what
                 && !logs.contains_key(node)
             {
-                first_boots.entry(*node).or_insert(found);
+                first_boots.get_or_insert(*node, found);
             }
         }
 
         let end =
             |found: &FoundOnDisk| found.snapshot.as_ref().map_or((0, 0), |facts| (facts.index, facts.term));
-        let ends = set_of(first_boots.values().map(|found| end(found)));
+        let ends = SmallSet::from_iter(first_boots.values().map(|found| end(found)));
         let mut order: Vec<_> = first_boots.into_iter().collect();
         sort_by_key(&mut order, |(_, found)| end(found));
 
@@ -141,7 +142,7 @@ impl InitialDisks {
     }
 
     /// Learns the hashes at the ends of snapshots from what a node appends to its log.
-    fn follow(&mut self, mut log: LogState, appended: &[(u64, u64, &str)], ends: &BTreeSet<(u64, u64)>) {
+    fn follow(&mut self, mut log: LogState, appended: &[(u64, u64, &str)], ends: &SmallSet<(u64, u64)>) {
         for (index, term, command) in appended {
             if (log.base() + 1..=log.last_index() + 1).contains(index) {
                 log.truncate_from(*index);
@@ -155,11 +156,11 @@ impl InitialDisks {
 }
 
 /// Returns the entries that each node appends.
-fn appends<'a>(events: impl Iterator<Item = &'a Event>) -> BTreeMap<ProcessId, Vec<(u64, u64, &'a str)>> {
-    let mut appends: BTreeMap<ProcessId, Vec<(u64, u64, &str)>> = BTreeMap::new();
+fn appends<'a>(events: impl Iterator<Item = &'a Event>) -> SmallMap<ProcessId, Vec<(u64, u64, &'a str)>> {
+    let mut appends: SmallMap<ProcessId, Vec<(u64, u64, &str)>> = SmallMap::new();
     for Event { node, what, .. } in events {
         if let What::Append { index, term, command } = what {
-            appends.entry(*node).or_default().push((*index, *term, command));
+            appends.get_or_default(*node).push((*index, *term, command));
         }
     }
     appends

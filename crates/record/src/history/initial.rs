@@ -4,6 +4,7 @@
 //! write that had begun can have left 0, then the key began with 0.
 
 use crate::history::{Action, History, Operation, Outcome, Value};
+use sim_core::order::sort;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of an event that comes after all others.
@@ -37,7 +38,7 @@ impl History {
         for operation in self.operations() {
             keys.entry(&operation.key).or_default().push(operation);
         }
-        let mut shown = BTreeSet::new();
+        let mut shown = Vec::new();
         for operations in keys.values() {
             let writes: Vec<&Operation> =
                 operations.iter().copied().filter(|write| may_write(write)).collect();
@@ -49,11 +50,13 @@ impl History {
                 let Some(value) = found(read) else { continue };
                 let mut begun = writes.iter().take_while(|write| write.call.number < end(read));
                 if !begun.any(|write| write.call != read.call && can_leave(&write.action, value)) {
-                    shown.insert(value);
+                    shown.push(value);
                 }
             }
         }
-        shown.into_iter().collect()
+        sort(&mut shown);
+        shown.dedup();
+        shown
     }
 }
 

@@ -23,6 +23,7 @@ pub use value::{Value, edn_string};
 
 use core::fmt;
 use sim_core::VirtualTime;
+use sim_core::order::sort_by_key;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
@@ -156,9 +157,9 @@ impl History {
     /// Leaves the outcomes of its own open calls unknown, and adds the calls that are open in `other`.
     pub fn take_over_calls(&mut self, other: &Self) {
         self.processes.clear();
-        let open: BTreeMap<OperationId, &Operation> =
-            other.processes.keys().filter_map(|process| other.open_call(*process)).collect();
-        for Operation { process, key, action, call, .. } in open.into_values() {
+        let mut open = Vec::from_iter(other.processes.keys().filter_map(|process| other.open_call(*process)));
+        sort_by_key(&mut open, |(id, _)| *id);
+        for (_, Operation { process, key, action, call, .. }) in open {
             self.number_next(call.number);
             self.call(*process, key.clone(), action.clone(), call.at).expect("a process has one open call");
         }

@@ -5,6 +5,7 @@ use crate::{File, MisdirectWrite, Pin, Predicate, RaftChange, Rot, Scenario, Ste
 use seaworthy_node::{Declaration, Difference, Storage};
 use seaworthy_record::violation::Property;
 use sim_core::Span;
+use sim_core::order::retain_values;
 
 const TIMERS: &str = "runs its own timers";
 const FILES: &str = "has no files that a scenario can fill, damage or inspect";
@@ -167,7 +168,7 @@ fn fill_empty_entries(scenario: &mut Scenario) {
 /// A number of bytes means nothing for storage whose format is the simulator's.
 fn remove_capacities(Scenario { storage, .. }: &mut Scenario) {
     storage.capacity = None;
-    storage.nodes.retain(|_, disk| {
+    retain_values(&mut storage.nodes, &|disk| {
         let was_set = disk.capacity.take().is_some();
         !was_set || *disk != Default::default()
     });
@@ -175,7 +176,7 @@ fn remove_capacities(Scenario { storage, .. }: &mut Scenario) {
 
 fn remove_apply_delay(scenario: &mut Scenario) {
     scenario.raft.apply_delay = None;
-    scenario.node_options.retain(|_, own| {
+    retain_values(&mut scenario.node_options, &|own| {
         let was_set = own.apply_delay.take().is_some();
         !was_set || *own != RaftChange::default()
     });
@@ -185,7 +186,7 @@ fn set_timing(scenario: &mut Scenario, node: &Declaration) {
     let Some((heartbeat, timeout)) = node.fixed_timing() else { return };
     scenario.raft.heartbeat = Span::from_nanos(heartbeat);
     scenario.raft.election_timeout = (Span::from_nanos(timeout.min_ns), Span::from_nanos(timeout.max_ns));
-    scenario.node_options.retain(|_, own| {
+    retain_values(&mut scenario.node_options, &|own| {
         let was_set = own.heartbeat.is_some() || own.election_timeout.is_some();
         own.heartbeat = None;
         own.election_timeout = None;

@@ -4,6 +4,7 @@ use crate::adapt::blocks::for_each_block;
 use crate::{InitialEntry, InitialState, NodeKey, RaftChange, RaftOptions, RestartWith, Scenario, Step};
 use core::mem::take;
 use seaworthy_node::{Declaration, Difference, Feature, ServerOffer};
+use sim_core::order::{retain_values, sort};
 
 /// Makes the built-in node behave like another one.
 type Imitate = fn(&mut Scenario);
@@ -94,7 +95,7 @@ pub(crate) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
     macro_rules! reset {
         ($($option:ident),+) => {{
             $(scenario.raft.$option = without.$option;)+
-            scenario.node_options.retain(|_, own| {
+            retain_values(&mut scenario.node_options, &|own| {
                 let was_set = $(own.$option.take().is_some())|+;
                 !was_set || *own != RaftChange::default()
             });
@@ -125,7 +126,7 @@ pub(crate) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
         Feature::Transfer => reset!(transfer_on_shutdown),
         Feature::Snapshots => {
             reset!(snapshot_after);
-            scenario.initial.retain(|_, disk| disk.snapshot.is_none());
+            retain_values(&mut scenario.initial, &|disk| disk.snapshot.is_none());
             scenario.past.take_if(|past| past.index > past.entries.into());
         }
         Feature::ConfigurationChanges
@@ -137,7 +138,7 @@ pub(crate) fn remove(scenario: &mut Scenario, feature: Feature, node: &Declarati
         Feature::Learners => {
             if let Some(members) = scenario.members.as_mut().filter(|members| !members.learners.is_empty()) {
                 members.voters.append(&mut members.learners);
-                members.voters.sort_unstable();
+                sort(&mut members.voters);
             }
         }
         Feature::Reads | Feature::FollowerReads => {

@@ -7,8 +7,8 @@ use crate::steps::{StepValue, on_nodes};
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::small_map::SmallMap;
 use sim_core::{InFlight, Span};
-use std::collections::BTreeMap;
 
 /// Returns whether the choice is the default, which is not written.
 fn is_drop(in_flight: &InFlight) -> bool {
@@ -388,7 +388,7 @@ impl StepValue for Partition {
     fn check(&self, c: &mut Checker) {
         c.under("groups", |c| {
             c.wrong_if(self.groups.is_empty(), || "no groups: expected at least one".to_owned());
-            let mut group_of = BTreeMap::new();
+            let mut group_of = SmallMap::new();
             let mut index = 0;
             c.each(&self.groups, |c, group| {
                 c.link_target(group);
@@ -404,10 +404,10 @@ impl StepValue for Partition {
 }
 
 /// Checks that each node of a group is in no other.
-fn in_one_group(c: &mut Checker, group: &Target, index: usize, group_of: &mut BTreeMap<u16, usize>) {
+fn in_one_group(c: &mut Checker, group: &Target, index: usize, group_of: &mut SmallMap<u16, usize>) {
     match group {
         Target::Node(number) => {
-            let earlier = *group_of.entry(*number).or_insert(index);
+            let earlier = *group_of.get_or_insert(*number, index);
             c.wrong_if(earlier != index, || {
                 format!("node {number} is in two groups: expected each node in at most one")
             });

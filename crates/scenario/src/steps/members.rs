@@ -13,7 +13,7 @@ use core::str::FromStr;
 use schemars::JsonSchema;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 /// One configuration change, written `"+4"`, `"learner +5"` or `"-1"`. Any target may follow the sign and
 /// changes each of its nodes: `"-old"`, `"+[3, 4]"`.
@@ -257,7 +257,7 @@ impl StepValue for Change {
                 "no change: expected at least one, such as \"+4\"\n`leave_joint` leaves a joint configuration"
                     .to_owned()
             });
-            let mut named = BTreeSet::new();
+            let mut named = SmallSet::new();
             c.each(&self.changes.0, |c, change| change.check(c, &mut named));
         });
     }
@@ -274,7 +274,7 @@ impl StepValue for Change {
 
 impl MemberChange {
     /// Checks one change; `named` are the nodes of the changes before it.
-    fn check(&self, c: &mut Checker, named: &mut BTreeSet<u16>) {
+    fn check(&self, c: &mut Checker, named: &mut SmallSet<u16>) {
         match self {
             Self::AddVoter(Target::Node(node)) | Self::AddLearner(Target::Node(node)) => c.new_member(*node),
             _ => c.target(self.nodes()),

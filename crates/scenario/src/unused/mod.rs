@@ -26,8 +26,13 @@ pub fn changed_fields<T: Serialize + Default + PartialEq>(part: &T) -> Map<Strin
     if *part == T::default() {
         return Map::new();
     }
-    let defaults = fields(&T::default());
-    fields(part).into_iter().filter(|(name, value)| defaults.get(name) != Some(value)).collect()
+    without_defaults(fields(part), &fields(&T::default()))
+}
+
+fn without_defaults(fields: Map<String, Value>, defaults: &Map<String, Value>) -> Map<String, Value> {
+    let mut changed = Map::new();
+    changed.extend(fields.into_iter().filter(|(name, value)| defaults.get(name) != Some(value)));
+    changed
 }
 
 fn of_clients(scenario: &Scenario, unused: &mut UnusedKeys) {

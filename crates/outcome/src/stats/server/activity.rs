@@ -5,7 +5,8 @@ use super::faults::Kind;
 use crate::stats::add_counts;
 use seaworthy_record::text::escaped;
 use serde::{Deserialize, Serialize};
-use sim_core::order::set_of;
+use sim_core::order::retain_values;
+use sim_core::small_map::SmallSet;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A report warns if fewer than this percentage of the calls were answered.
@@ -198,7 +199,7 @@ impl Activity {
         features.extend(self.operations().map(|(name, counts)| (format!("a call of `{name}`"), counts.runs)));
         features.extend(self.settings.iter().map(|(name, runs)| (format!("the setting `{name}`"), *runs)));
         features.extend(self.sizes.iter().map(|(size, runs)| (format!("a cluster of {size}"), *runs)));
-        features.retain(|_, runs| *runs > 0);
+        retain_values(&mut features, &|runs| *runs > 0);
         features
     }
 
@@ -221,10 +222,10 @@ impl Activity {
     #[must_use]
     pub fn warning_about_sizes(&self, chosen: Option<&[u16]>) -> Option<String> {
         let mut missed = match chosen {
-            Some(sizes) => set_of(sizes.iter()),
-            None => set_of(self.voter_counts.keys()),
+            Some(sizes) => SmallSet::from_iter(sizes.iter()),
+            None => SmallSet::from_iter(self.voter_counts.keys()),
         };
-        missed.retain(|size| self.voter_counts.get(size).is_none_or(|runs| *runs == 0));
+        missed.retain(|size| self.voter_counts.get(*size).is_none_or(|runs| *runs == 0));
 
         let sizes = Vec::from_iter(missed.into_iter().map(u16::to_string)).join(", ");
         (!sizes.is_empty())
@@ -271,9 +272,9 @@ impl Activity {
         }
 
         let uncalled = self.operations().filter(|(_, counts)| counts.called == 0);
-        let uncalled = set_of(uncalled.map(|(name, _)| name.as_str()));
+        let uncalled = SmallSet::from_iter(uncalled.map(|(name, _)| name.as_str()));
         let calm = self.operations().filter(|(_, counts)| counts.runs > 0 && counts.calm_runs == counts.runs);
-        let mut calm = set_of(calm.map(|(name, _)| name.as_str()));
+        let mut calm = SmallSet::from_iter(calm.map(|(name, _)| name.as_str()));
         if self.faults.is_empty() {
             // The line about the faults says it all.
             calm.clear();

@@ -20,8 +20,9 @@ use faults::Kind;
 use seaworthy_record::record::{Response, Safeguard};
 use seaworthy_scenario::Name;
 use serde::Serialize;
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, VirtualTime};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// What one server run did.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,7 +36,7 @@ pub struct ServerRun {
     /// The number of all such steps.
     pub step_count: u64,
     /// What each node and client has printed since its last start.
-    pub logs: BTreeMap<ProcessId, LogExcerpt>,
+    pub logs: SmallMap<ProcessId, LogExcerpt>,
     /// The calls that were answered by a node other than the one that their client was given.
     pub redirected: Vec<Response>,
     /// The role of each node, if its scenario has roles.

@@ -11,12 +11,14 @@ use seaworthy_record::record::{
 };
 use seaworthy_scenario::Scenario;
 use sim_core::disk::tree::Survival;
+use sim_core::order::map_of;
 use sim_core::record::{FaultKind, MarkKind};
+use sim_core::small_map::SmallSet;
 use sim_core::{
     ClockChange, DiskError, Fault, FsyncMode, Interest, LinkQuality, PanicReport, ProcessId, Ratio,
     RecordKind, Stamp, VirtualTime,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The bytes that a disk writes at once.
 const SECTOR: u64 = 512;
@@ -30,14 +32,14 @@ pub struct ServerObserver {
     nodes: u16,
     /// The quality of the links at the start, with which a step ends a fault.
     usual_link: Option<LinkQuality>,
-    kinds: BTreeSet<Kind>,
+    kinds: SmallSet<Kind>,
     /// The faults that were aimed at each node. One counts for its role if its kind has taken effect.
-    targets: BTreeSet<(ProcessId, Kind)>,
+    targets: SmallSet<(ProcessId, Kind)>,
     run: ServerRun,
     assertions: AssertionCounts,
     responses: ResponseTracker,
     /// The nodes whose disks have an ordered journal now.
-    journaled: BTreeSet<ProcessId>,
+    journaled: SmallSet<ProcessId>,
     /// The node whose next `Crashed` record is a kill.
     killed: Option<ProcessId>,
     /// The kind of the last mark, if the step that left it may still end without an effect.
@@ -138,10 +140,10 @@ impl ServerObserver {
         let settings = scenario.program.settings.iter().map(|(name, value)| format!("{name}={value}"));
         let activity = Activity {
             runs: 1,
-            faults: self.kinds.iter().map(|kind| (kind.name().to_string(), 1)).collect(),
+            faults: map_of(self.kinds.iter().map(|kind| (kind.name().to_string(), 1))),
             faults_by_role: self.faults_by_role(scenario),
-            sizes: [(self.nodes, 1)].into(),
-            settings: settings.map(|setting| (setting, 1)).collect(),
+            sizes: map_of([(self.nodes, 1)]),
+            settings: map_of(settings.map(|setting| (setting, 1))),
             assertions: self.assertions,
             ..calls
         };
@@ -155,10 +157,7 @@ impl ServerObserver {
         for (role, nodes) in scenario.nodes_by_role() {
             let own =
                 self.targets.iter().filter(|(node, kind)| nodes.contains(node) && self.kinds.contains(kind));
-            all.insert(
-                role.to_string(),
-                own.map(|(_, kind)| (kind.name_for_role().to_string(), 1)).collect(),
-            );
+            all.insert(role.to_string(), map_of(own.map(|(_, kind)| (kind.name_for_role().to_string(), 1))));
         }
         all
     }
@@ -215,7 +214,7 @@ impl ServerObserver {
 
     fn note(&mut self, process: ProcessId, note: &ProgramNote) {
         match note {
-            ProgramNote::Printed(line) => self.run.logs.entry(process).or_default().add(line),
+            ProgramNote::Printed(line) => self.run.logs.get_or_default(process).add(line),
             ProgramNote::Client(ClientNote::Answer(answer)) => self.has_served |= answer.is_served(),
             ProgramNote::Assertion(it) => self.assertions.note(it.kind, &it.message, Some(it.holds)),
             ProgramNote::AssertionDeclared { kind, message } => self.assertions.note(*kind, message, None),

@@ -10,6 +10,7 @@ use crate::readers::history::atoms;
 use crate::readers::history::edn::Scanner;
 use crate::text::short;
 use core::ops::Range;
+use sim_core::order::sort;
 use std::borrow::Cow;
 
 /// The maximum depth of a value, which limits the recursion.
@@ -159,7 +160,7 @@ impl<'t> Parser<'t> {
         for [key, value] in pairs {
             entries.push((namespace.map_or_else(|| key.clone(), |it| atoms::qualified(it, key)), value));
         }
-        entries.sort_unstable();
+        sort(&mut entries);
         each_once(entries.iter().map(|(key, _)| key), range)?;
 
         let entries: Vec<String> = entries.iter().map(|(key, value)| format!("{key} {value}")).collect();
@@ -172,7 +173,7 @@ impl<'t> Parser<'t> {
         if self.scanner.next_is("#{") {
             self.scanner.at += 1;
             let mut members = self.elements(b'}', depth)?;
-            members.sort_unstable();
+            sort(&mut members);
             each_once(members.iter(), start..self.scanner.at)?;
             return Ok(Form::Literal(format!("#{{{}}}", members.join(" "))));
         }

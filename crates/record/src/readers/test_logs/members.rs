@@ -4,7 +4,7 @@
 
 use crate::readers::test_logs::sentences::{is_live, without_dots};
 use crate::readers::test_logs::{Sentence, TestLog};
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 /// Returns the names of the nodes, and removes what others say.
 ///
@@ -15,7 +15,7 @@ pub(super) fn of(test: &mut TestLog) -> Vec<Box<str>> {
         !sentence.is_test_action && what(&without_dots(&sentence.text).to_ascii_lowercase())
     };
     let listens = |sentence: &Sentence| says(sentence, &|lower| lower.starts_with("listening"));
-    let mut members: BTreeSet<u16> = (0..test.columns).collect();
+    let mut members: SmallSet<u16> = (0..test.columns).collect();
     if members.is_empty() && test.sentences.iter().any(listens) {
         let takes_part = |sentence: &&Sentence| listens(sentence) || says(sentence, &is_live);
         members = test.sentences.iter().filter(takes_part).map(|sentence| sentence.node).collect();

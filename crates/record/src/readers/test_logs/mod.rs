@@ -19,7 +19,7 @@ use crate::events::{EventError, Events, Header, NAME_MAX, Unit, inert_name};
 use crate::raft::EventKind;
 use crate::readers::lines::Lines;
 use sim_core::ProcessId;
-use std::collections::BTreeSet;
+use sim_core::order::{set_of, sort_by_key};
 use std::io::BufRead;
 use words::Interpreter;
 
@@ -186,14 +186,14 @@ fn convert(mut test: TestLog, name: &str) -> Result<Imported, EventError> {
     }
 
     // Sentences with the same time stay in the order of the lines.
-    test.sentences.sort_by_key(|sentence| sentence.at);
+    sort_by_key(&mut test.sentences, |sentence| sentence.at);
     let nodes = members::of(&mut test);
 
     let has = |word: &str| test.sentences.iter().any(|sentence| sentence.text.contains(word));
     use EventKind::{
         Append, Apply, Boot, Commit, Crash, Isolate, Receive, Reconnect, Role, Send, Term, Truncate, Vote,
     };
-    let mut kinds = BTreeSet::from([Boot, Crash, Role, Term, Vote, Send, Receive, Isolate, Reconnect]);
+    let mut kinds = set_of([Boot, Crash, Role, Term, Vote, Send, Receive, Isolate, Reconnect]);
     if has("log=[") || has("log is now") {
         kinds.extend([Append, Truncate]);
     }

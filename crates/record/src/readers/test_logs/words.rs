@@ -9,8 +9,9 @@ use crate::readers::test_logs::Sentence;
 use crate::readers::test_logs::entries::{Entry, count_after, entries_after, number_after};
 use crate::readers::test_logs::sentences::{is_live, without_dots};
 use crate::record::{Effect, MessageFacts, Role};
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, VirtualTime};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// Converts sentences into events.
 pub(super) struct Interpreter<'a> {
@@ -20,7 +21,7 @@ pub(super) struct Interpreter<'a> {
     shift: u64,
     /// By link: the AppendEntries responses that were sent and not received. The leader's sentence about a
     /// response does not contain its fields.
-    answers: BTreeMap<(ProcessId, ProcessId), VecDeque<MessageFacts>>,
+    answers: SmallMap<(ProcessId, ProcessId), VecDeque<MessageFacts>>,
     events: Vec<Event>,
 }
 
@@ -66,7 +67,7 @@ impl<'a> Interpreter<'a> {
             header,
             nodes: vec![LoggedNode { has_run: !waits, ..LoggedNode::default() }; header.nodes.len()],
             shift: u64::from(counts_from_0),
-            answers: BTreeMap::new(),
+            answers: SmallMap::new(),
             events: Vec::new(),
         }
     }
@@ -320,7 +321,7 @@ impl<'a> Interpreter<'a> {
                 }
             };
 
-            let answers = self.answers.entry((here.node, to)).or_default();
+            let answers = self.answers.get_or_default((here.node, to));
             if answers.len() == ANSWERS_MAX {
                 answers.pop_front();
             }

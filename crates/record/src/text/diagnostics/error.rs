@@ -4,6 +4,7 @@ use crate::text::diagnostics::excerpt::{Excerpt, plain};
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{Level, Renderer};
 use core::fmt;
+use sim_core::order::sort_by_key;
 
 /// The errors in a file: at least one problem, in the order of the file.
 #[derive(Clone)]
@@ -71,7 +72,7 @@ impl FileError {
     /// Creates an error from `problems`. `omitted` more problems were found but are not listed.
     pub fn new(mut problems: Vec<Problem>, omitted: usize) -> Self {
         assert!(!problems.is_empty(), "an error says what is wrong");
-        problems.sort_by_key(|problem| (problem.line(), problem.column()));
+        sort_by_key(&mut problems, |problem| (problem.line(), problem.column()));
         Self { problems, omitted }
     }
 

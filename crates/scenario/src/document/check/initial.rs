@@ -5,6 +5,8 @@ use crate::document::Scenario;
 use crate::initial::{InitialMembers, InitialSnapshot, InitialState};
 use crate::node_key::NodeKey;
 use crate::steps::checker::Checker;
+use sim_core::order::sort;
+use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;
 
 /// The most entries of an initial log.
@@ -19,7 +21,7 @@ impl Checker {
         if let Some(members) = &scenario.members {
             self.under("members", |c| c.initial_members(members));
         }
-        self.under("down", |c| c.distinct(&scenario.down, &mut BTreeMap::new(), "down"));
+        self.under("down", |c| c.distinct(&scenario.down, &mut SmallMap::new(), "down"));
 
         self.under("initial", |c| {
             let before = c.found();
@@ -56,7 +58,7 @@ impl Checker {
     }
 
     fn initial_members(&mut self, members: &InitialMembers) {
-        let mut roles = BTreeMap::new();
+        let mut roles = SmallMap::new();
         self.under("voters", |c| {
             c.wrong_if(members.voters.is_empty(), || "no voters: expected at least one".to_owned());
             c.distinct(&members.voters, &mut roles, "voters");
@@ -65,7 +67,7 @@ impl Checker {
     }
 
     /// Checks node numbers, each of which may appear once in all lists that share `seen`.
-    fn distinct(&mut self, nodes: &[u16], seen: &mut BTreeMap<u16, &'static str>, list: &'static str) {
+    fn distinct(&mut self, nodes: &[u16], seen: &mut SmallMap<u16, &'static str>, list: &'static str) {
         self.each(nodes, |c, node| {
             c.node(*node);
             if let Some(earlier) = seen.insert(*node, list) {
@@ -190,7 +192,7 @@ impl Checker {
         }
 
         let mut lasts: Vec<_> = voters.iter().map(|voter| last_of(state(voter))).collect();
-        lasts.sort_unstable();
+        sort(&mut lasts);
         // Nodes with an empty disk come last: they are all alike.
         let beginning = voters.iter().filter(|voter| scenario.initial.contains_key(&NodeKey(**voter)));
         let empty = voters.iter().find(|voter| !scenario.initial.contains_key(&NodeKey(**voter)));

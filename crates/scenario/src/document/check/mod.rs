@@ -10,6 +10,7 @@ pub use built::{InvalidScenario, Validator};
 use crate::document::{EVENTS_MAX, Scenario, nodes_message};
 use crate::steps::checker::{Checker, Finding, StoredData};
 use crate::target::NODES_MAX;
+use sim_core::order::set_of;
 
 /// Returns the problems of `scenario`, and the number of further ones that are not reported.
 pub(crate) fn check(scenario: &Scenario) -> (Vec<Finding>, usize) {
@@ -27,7 +28,7 @@ impl Checker {
             clients: scenario.workload.as_ref().map_or(0, |workload| workload.clients),
             has_workload: scenario.workload.is_some(),
             has_machine: scenario.test_code.machine || scenario.test_code.model,
-            callers: scenario.callers().into_iter().collect(),
+            callers: set_of(scenario.callers()),
             data: StoredData::new(scenario.storage.capacity),
             ..Self::default()
         };

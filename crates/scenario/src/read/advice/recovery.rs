@@ -12,6 +12,7 @@ use crate::steps::checker::SHOWN_MAX;
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
+use sim_core::order::sort_by_key;
 
 /// How many problems of a file come with a line to write.
 const HELPED_MAX: usize = 10;
@@ -62,7 +63,7 @@ pub(in crate::read) fn read_all(file: &str, extra: ExtraCheck) -> Reading {
     }
 
     // A field that the whole file lacks comes last.
-    search.found.sort_by_key(|flaw| (flaw.lacks_top_field(), flaw.range.start));
+    sort_by_key(&mut search.found, |flaw| (flaw.lacks_top_field(), flaw.range.start));
     if is_cut_short && let Some(last) = search.found.last_mut() {
         last.message += "\nthe file may have more problems: fix these first";
     }

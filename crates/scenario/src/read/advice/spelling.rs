@@ -9,6 +9,7 @@ use crate::read::{ExtraCheck, Flaw, Reading, Stage, read_once};
 use crate::words;
 use core::ops::Range;
 use jsonc_parser::ast::Value;
+use sim_core::order::sort_by_key;
 
 /// The maximum number of replacements for one value: `"2"` needs two to become `[2]`.
 const CHAIN_MAX: usize = 3;
@@ -74,7 +75,7 @@ impl Respelt {
             ranges.push(new);
         }
 
-        ranges.sort_by_key(|range| range.start);
+        sort_by_key(&mut ranges, |range| range.start);
         ranges.into_iter().map(|range| (self.original(&range), &self.text[range])).collect()
     }
 

@@ -4,7 +4,7 @@ use super::{Binding, Checker, Lack};
 use crate::NODES_MAX;
 use crate::name::{Name, RESERVED};
 use crate::target::Target;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 impl Checker {
     pub(crate) fn no_such_node(&self, number: u16) -> String {
@@ -147,7 +147,7 @@ impl Checker {
         let message = match count.checked_sub(1) {
             Some(last) => format!("this role has no such node: expected at most `role {name} {last}`"),
             None => {
-                let all = Vec::from_iter(BTreeSet::from_iter(self.roles.iter().map(Name::as_str)));
+                let all = Vec::from_iter(SmallSet::from_iter(self.roles.iter().map(Name::as_str)));
                 format!("no node has the role `{name}`: expected one of {}", all.join(", "))
             }
         };
@@ -213,7 +213,7 @@ impl Checker {
         self.link_target_at(one_key, one);
         self.link_target_at(other_key, other);
         let sets = one.literal().zip(other.literal());
-        let sets = sets.map(|(one, other)| (BTreeSet::from_iter(one), BTreeSet::from_iter(other)));
+        let sets = sets.map(|(one, other)| (SmallSet::from_iter(one), SmallSet::from_iter(other)));
         if let Some((one, other)) = sets
             && one.len() == 1
             && one == other

@@ -6,6 +6,7 @@ use crate::steps::checker::{Binding, Checker};
 use crate::steps::predicate::Predicate;
 use crate::steps::round::{InRounds, ROUNDS_MAX};
 use crate::steps::{Branch, If, Repeat, Step};
+use sim_core::order::set_of;
 use std::collections::BTreeSet;
 
 /// The most steps of a run, with every repetition counted.
@@ -95,7 +96,7 @@ impl Checker {
             let given = c.undone(|c| c.under("steps", |c| c.steps(&branch.steps)));
             after = Some(match after.take() {
                 None => given,
-                Some(earlier) => &earlier & &given,
+                Some(earlier) => set_of(earlier.into_iter().filter(|known| given.contains(known))),
             });
         });
         for known in after.unwrap_or_default() {
@@ -109,7 +110,7 @@ impl Checker {
         self.wrong_if(nothing, || "nothing to do either way: expected at least one step".to_owned());
         let then = self.undone(|c| c.under("then", |c| c.steps(&condition.then)));
         let otherwise = self.undone(|c| c.under("else", |c| c.steps(&condition.otherwise)));
-        for known in &then & &otherwise {
+        for known in then.into_iter().filter(|known| otherwise.contains(known)) {
             self.give(known);
         }
     }
@@ -118,7 +119,7 @@ impl Checker {
     fn undone(&mut self, branch: impl FnOnce(&mut Self)) -> BTreeSet<Binding> {
         let before = self.given.len();
         branch(self);
-        let given: BTreeSet<Binding> = self.given.drain(before..).collect();
+        let given = set_of(self.given.drain(before..));
         for known in &given {
             self.known.remove(known);
         }
