@@ -10,8 +10,8 @@ use core::str::FromStr;
 use seaworthy_record::text::diagnostics::nearest;
 use seaworthy_record::text::escaped;
 use seaworthy_view::state_of;
+use sim_core::small_map::SmallMap;
 use sim_core::{EventKind, ProcessId, Span};
-use std::collections::BTreeMap;
 use std::path::Path;
 
 /// The longest command line, in bytes.
@@ -376,9 +376,9 @@ impl Debugger {
             format!("{} cannot be evaluated: {}", said(rest), escaped(&error.to_string()))
         })?;
 
-        let mut moments = BTreeMap::from([(self.now, here)]);
+        let mut moments = SmallMap::from([(self.now, here)]);
         for (number, run) in self.runs.iter().enumerate() {
-            moments.entry(number).or_insert_with(|| run.recording.moments_of(&predicate));
+            moments.get_or_insert_with(number, || run.recording.moments_of(&predicate));
         }
         self.breakpoints_ever += 1;
         let breakpoint =

@@ -44,8 +44,8 @@ use recording::Part;
 use seaworthy_record::text::escaped;
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::{Predicate, Scenario};
+use sim_core::small_map::SmallMap;
 use snapshots::Snapshots;
-use std::collections::BTreeMap;
 
 /// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,7 +81,7 @@ struct Breakpoint {
     text: String,
     predicate: Predicate,
     /// For each run, the events at which the condition becomes true.
-    moments: BTreeMap<usize, Vec<usize>>,
+    moments: SmallMap<usize, Vec<usize>>,
 }
 
 /// A debugger session.

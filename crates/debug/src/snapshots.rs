@@ -6,8 +6,8 @@
 use super::recording::Recording;
 use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_runner::{Inspection, Inspector, Run};
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Simulation};
-use std::collections::BTreeMap;
 
 /// The simulator after an event.
 pub(super) type World = Simulation<AnyProcess>;
@@ -26,7 +26,7 @@ const TIMES_ON_DISK: u64 = 6;
 /// The kept states of one run.
 #[derive(Default)]
 pub(super) struct Snapshots {
-    kept: BTreeMap<usize, World>,
+    kept: SmallMap<usize, World>,
 }
 
 impl Snapshots {
@@ -39,14 +39,14 @@ impl Snapshots {
     }
 }
 
-fn around(recording: &Recording, event: usize) -> BTreeMap<usize, World> {
+fn around(recording: &Recording, event: usize) -> SmallMap<usize, World> {
     // A copy of such a node costs far more than one of its events.
     let reach = if recording.abilities.is_costly { 0 } else { AROUND };
     let first = event.saturating_sub(reach);
     let last = recording.last().min(event + reach);
 
     let mut next = first;
-    let mut kept = BTreeMap::new();
+    let mut kept = SmallMap::new();
     let look = |inspection: &Inspection<'_>| {
         let sim = inspection.asking.sim;
         if sim.records() >= recording.seen(next) {

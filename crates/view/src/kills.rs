@@ -1,8 +1,8 @@
 //! Tells kills and exits from crashes. All end with the same record, and differ in those before it.
 
 use seaworthy_record::record::{Note, ProgramNote, Record, Site, StallKind};
+use sim_core::small_map::SmallSet;
 use sim_core::{Fault, ProcessId, Stamp};
-use std::collections::BTreeSet;
 
 /// The kills among the records of a run.
 #[derive(Default)]
@@ -10,14 +10,14 @@ pub(crate) struct Kills {
     /// Whether the nodes are servers. A server exits on a disk error, whereas a library's host may crash.
     is_opaque: bool,
     /// The processes whose next end is a kill.
-    announced: BTreeSet<ProcessId>,
+    announced: SmallSet<ProcessId>,
     /// The numbers of the records at which a process is killed.
-    records: BTreeSet<u64>,
+    records: SmallSet<u64>,
     /// The stalls in progress that end with a kill.
     stalls: Vec<(ProcessId, Site)>,
     /// The processes that have noted an exit, and the records at which they end.
-    exiting: BTreeSet<ProcessId>,
-    exits: BTreeSet<u64>,
+    exiting: SmallSet<ProcessId>,
+    exits: SmallSet<u64>,
 }
 
 impl Kills {

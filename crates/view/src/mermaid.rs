@@ -9,7 +9,7 @@ use crate::words::Words;
 use core::ops::RangeInclusive;
 use seaworthy_record::record::Record;
 use seaworthy_record::text::escaped;
-use sim_core::order::set_of;
+use sim_core::small_map::SmallSet;
 use sim_core::{ProcessId, Stamp};
 
 /// The most arrows and notes in a diagram.
@@ -54,7 +54,8 @@ impl Records<'_> {
             Record::Delivered { id, .. } | Record::Dropped { id, .. } => Some([id.from, id.to]),
             _ => None,
         });
-        let clients = set_of(actors.chain(ends.flatten()).filter_map(|it| it.0.checked_sub(nodes)));
+        let clients =
+            SmallSet::from_iter(actors.chain(ends.flatten()).filter_map(|it| it.0.checked_sub(nodes)));
         text.extend(clients.iter().map(|client| format!("    participant c{client} as client {client}\n")));
 
         let mut words = self.words(false, true);

@@ -5,6 +5,7 @@
 use core::fmt::{self, Debug, Write as _};
 use seaworthy_record::record::Record;
 use seaworthy_record::text::inert;
+use sim_core::small_map::SmallMap;
 use sim_core::{Stamp, catch_panic};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -53,21 +54,22 @@ impl MessageTexts {
     }
 
     /// Returns the text for each of these records that sends or delivers a message, by its number.
-    pub(crate) fn by_record(&self, lines: &[(Stamp, Record)]) -> BTreeMap<u64, &str> {
-        let mut by_record = BTreeMap::new();
+    pub(crate) fn by_record(&self, lines: &[(Stamp, Record)]) -> SmallMap<u64, &str> {
+        let mut by_record = SmallMap::new();
         if self.is_empty() {
             return by_record;
         }
 
-        let mut by_message = BTreeMap::new();
-        for (stamp, record) in lines {
+        let mut by_message: BTreeMap<_, usize> = BTreeMap::new();
+        for (index, (stamp, record)) in lines.iter().enumerate() {
             let text = match record {
                 Record::Sent { id, .. } => {
-                    let text = self.sent_by(stamp.number);
-                    by_message.insert(*id, text);
-                    text
+                    by_message.insert(*id, index);
+                    self.sent_by(stamp.number)
                 }
-                Record::Delivered { id, .. } => by_message.get(&id.original()).copied().flatten(),
+                Record::Delivered { id, .. } => {
+                    by_message.get(&id.original()).and_then(|sent| self.sent_by(lines[*sent].0.number))
+                }
                 _ => None,
             };
             by_record.extend(text.map(|text| (stamp.number, text)));

@@ -6,7 +6,7 @@ use crate::cuts::Cut;
 use crate::program::recognition_in;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
 use seaworthy_record::record::{Hash64, Recognition, Record};
-use sim_core::order::set_of;
+use sim_core::order::{map_of, set_of};
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -81,8 +81,9 @@ impl Past {
     fn forget(&mut self) {
         let logs = self.state.nodes.iter().flat_map(|node| [&node.log, &node.durable.log]);
         let held = set_of(logs.flat_map(|log| log.cells()).map(|cell| cell.command));
-        self.old_commands.retain(|command, _| held.contains(command));
-        self.old_commands.append(&mut self.commands);
+        let old = core::mem::take(&mut self.old_commands);
+        let kept = old.into_iter().filter(|(command, _)| held.contains(command));
+        self.old_commands = map_of(kept.chain(core::mem::take(&mut self.commands)));
     }
 
     /// Returns the last record that was dropped; number 0 if none was.

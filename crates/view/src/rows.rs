@@ -15,7 +15,6 @@ use seaworthy_record::text::inert;
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
-use std::collections::BTreeMap;
 
 /// Draws all rows.
 pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) -> Pen {
@@ -25,7 +24,7 @@ pub(super) fn draw<'a>(run: Records<'a>, options: &'a TableOptions, pen: Pen) ->
         lines,
         options,
         novelties: if full { Vec::new() } else { routine_messages::read(lines) },
-        message_texts: if full { run.message_texts() } else { BTreeMap::new() },
+        message_texts: if full { run.message_texts() } else { SmallMap::new() },
         cluster: run.cluster(),
         words: run.words(full, options.ascii),
         open: None,
@@ -79,7 +78,7 @@ struct RowWriter<'a> {
     lines: &'a [(Stamp, Record)],
     options: &'a TableOptions,
     novelties: Vec<Novelty>,
-    message_texts: BTreeMap<u64, &'a str>,
+    message_texts: SmallMap<u64, &'a str>,
     cluster: Cluster,
     words: Words,
     // At most one of row and band is pending. The period comes after both, and the event after all.

@@ -8,11 +8,12 @@ use crate::selection::{Class, is_timer_of_node};
 use core::ops::RangeInclusive;
 use seaworthy_record::record::Record;
 use seaworthy_record::text::{inert, time};
+use sim_core::small_map::SmallMap;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::BTreeMap;
 
 /// The vector clocks of the processes.
-type Clock = BTreeMap<ProcessId, u64>;
+type Clock = SmallMap<ProcessId, u64>;
 
 /// Returns the records within the window as a log for ShiViz, with two lines per event. Steps, faults and
 /// losses, which no process does, are left out. Words use records before the window; clocks start in it,
@@ -32,7 +33,7 @@ impl Records<'_> {
         };
 
         let mut words = self.words(false, true);
-        let mut clocks: BTreeMap<ProcessId, Clock> = BTreeMap::new();
+        let mut clocks: SmallMap<ProcessId, Clock> = SmallMap::new();
         let mut sent: BTreeMap<MessageId, Clock> = BTreeMap::new();
         // ShiViz takes the first two lines of an uploaded file as its pattern and delimiter. Empty ones mean
         // the defaults.
@@ -51,8 +52,8 @@ impl Records<'_> {
                 continue;
             }
 
-            let clock = clocks.entry(process).or_default();
-            *clock.entry(process).or_default() += 1;
+            let clock = clocks.get_or_default(process);
+            *clock.get_or_default(process) += 1;
             match record {
                 // A duplicate has the same sending.
                 Record::Sent { id, .. } => {
@@ -60,7 +61,7 @@ impl Records<'_> {
                 }
                 Record::Delivered { id, .. } => {
                     for (process, known) in sent.get(&id.original()).into_iter().flatten() {
-                        let own = clock.entry(*process).or_default();
+                        let own = clock.get_or_default(*process);
                         *own = (*own).max(*known);
                     }
                 }

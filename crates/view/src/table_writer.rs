@@ -7,9 +7,8 @@ use crate::records::Records;
 use crate::{Heading, TableOptions};
 use anstyle::{Ansi256Color, AnsiColor, Color, Style};
 use seaworthy_record::text::{inert, pad, time, width};
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, VirtualTime};
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 /// The cell of one node in a row.
@@ -71,9 +70,9 @@ pub(super) struct Pen {
     out: String,
     /// The time of the previous row, which is not repeated.
     above: Option<VirtualTime>,
-    seen: BTreeSet<Standing>,
+    seen: SmallSet<Standing>,
     has_terms: bool,
-    reached: BTreeSet<Reach>,
+    reached: SmallSet<Reach>,
 }
 
 impl Pen {
@@ -87,9 +86,9 @@ impl Pen {
             roles: run.node_roles(),
             out: String::new(),
             above: None,
-            seen: BTreeSet::new(),
+            seen: SmallSet::new(),
             has_terms: true,
-            reached: BTreeSet::new(),
+            reached: SmallSet::new(),
         }
     }
 

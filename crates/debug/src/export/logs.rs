@@ -2,10 +2,8 @@
 
 use seaworthy_record::record::{Note, ProgramNote, Record};
 use seaworthy_record::text::{escaped, time};
-use sim_core::small_map::SmallSet;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Stamp};
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
@@ -16,7 +14,7 @@ pub(super) struct Logs<'a> {
     folder: &'a Path,
     nodes: u16,
     merged: BufWriter<File>,
-    own: BTreeMap<ProcessId, BufWriter<File>>,
+    own: SmallMap<ProcessId, BufWriter<File>>,
     /// The processes whose engine captures their lines. Records have the same lines, but within limits.
     captured: SmallSet<ProcessId>,
     /// The number of printed lines.
@@ -28,7 +26,7 @@ impl<'a> Logs<'a> {
     pub(super) fn create(folder: &'a Path, nodes: u16) -> io::Result<Self> {
         let merged = BufWriter::new(File::create_new(folder.join(MERGED))?);
         let mut logs =
-            Self { folder, nodes, merged, own: BTreeMap::new(), captured: SmallSet::new(), count: 0 };
+            Self { folder, nodes, merged, own: SmallMap::new(), captured: SmallSet::new(), count: 0 };
         for node in ProcessId::all(nodes) {
             logs.log_of(node)?;
         }
@@ -75,13 +73,11 @@ impl<'a> Logs<'a> {
 
     fn log_of(&mut self, process: ProcessId) -> io::Result<&mut BufWriter<File>> {
         let name = self.name(process);
-        match self.own.entry(process) {
-            Entry::Occupied(entry) => Ok(entry.into_mut()),
-            Entry::Vacant(entry) => {
-                let file = File::create_new(self.folder.join(name + ".log"))?;
-                Ok(entry.insert(BufWriter::new(file)))
-            }
+        if !self.own.contains_key(&process) {
+            let file = File::create_new(self.folder.join(name + ".log"))?;
+            self.own.insert(process, BufWriter::new(file));
         }
+        Ok(self.own.get_mut(&process).expect("the process has a log"))
     }
 
     fn name(&self, process: ProcessId) -> String {

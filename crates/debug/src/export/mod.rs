@@ -21,8 +21,8 @@ use seaworthy_record::text::time;
 use seaworthy_runner::{Inspection, Inspector, Run};
 use sim_core::disk::tree::Tree;
 use sim_core::record::Capture;
+use sim_core::small_map::SmallMap;
 use sim_core::{Interest, Observer, ProcessId, Stamp};
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 use traffic::Traffic;
@@ -59,7 +59,7 @@ fn export(recording: &Recording, event: usize, folder: &Path) -> io::Result<Stri
         last: recording.records(event).last().map_or(0, |(stamp, _)| stamp.number),
         seen: recording.seen(event),
         is_over: &Cell::new(false),
-        trees: BTreeMap::new(),
+        trees: SmallMap::new(),
         logs: Logs::create(folder, recording.scenario.nodes)?,
         traffic: Traffic::create(folder, recording.lines())?,
         crashes: vec![0; usize::from(recording.scenario.nodes)],
@@ -91,7 +91,7 @@ struct Exporter<'a> {
     /// Whether the event has passed. A run that is stopped still waits for some calls.
     is_over: &'a Cell<bool>,
     /// The files of each node after the event.
-    trees: BTreeMap<ProcessId, Tree>,
+    trees: SmallMap<ProcessId, Tree>,
     logs: Logs<'a>,
     traffic: Traffic,
     /// How often each node has gone down.
@@ -130,7 +130,7 @@ impl Exporter<'_> {
             self.keep_error(Err(differs(seen)));
         }
         for (node, tree) in trees.unwrap_or_default() {
-            self.trees.entry(node).or_insert(tree);
+            self.trees.get_or_insert(node, tree);
         }
         for (node, tree) in core::mem::take(&mut self.trees) {
             let result = disks::write(&tree, folder, &format!("node{node}"));

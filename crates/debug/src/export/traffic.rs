@@ -10,6 +10,7 @@ use etherparse::{PacketBuilder, TcpHeader, TcpOptionElement};
 use seaworthy_record::record::Record;
 use sim_core::Stamp;
 use sim_core::record::{Packet, Sequence};
+use sim_core::small_map::SmallMap;
 use sim_core::tcp::{SegmentKind, SocketId, address_of};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -45,7 +46,7 @@ pub(super) struct Traffic {
     file: BufWriter<File>,
     sockets: BTreeMap<SocketId, Sender>,
     /// What becomes of each message, and in which record, by the record that sends it.
-    fates: BTreeMap<u64, (&'static str, u64)>,
+    fates: SmallMap<u64, (&'static str, u64)>,
     /// The number of packets in the file.
     pub(super) count: u64,
 }
@@ -170,9 +171,9 @@ impl Traffic {
 }
 
 /// Returns the [fates](Traffic::fates) of messages. A message is delivered if any copy of it is.
-pub(super) fn fates(lines: &[(Stamp, Record)]) -> BTreeMap<u64, (&'static str, u64)> {
+pub(super) fn fates(lines: &[(Stamp, Record)]) -> SmallMap<u64, (&'static str, u64)> {
     let mut undelivered = BTreeMap::new();
-    let mut fates = BTreeMap::new();
+    let mut fates = SmallMap::new();
     for (stamp, record) in lines {
         let (sent, fate) = match record {
             Record::Sent { id, .. } => {

@@ -6,8 +6,8 @@ use seaworthy_checker::linear::{Order, OrderEnd, Verdict};
 use seaworthy_record::history::{Action, Operation, OperationId, Outcome, Value};
 use seaworthy_record::text::{shortened, time, width};
 use sim_core::VirtualTime;
-use sim_core::order::{map_of, set_of, sort};
-use std::collections::BTreeSet;
+use sim_core::order::sort;
+use sim_core::small_map::{SmallMap, SmallSet};
 
 /// The calls that a picture shows, unless a conflict spans more; and the most that it shows even then.
 const CALLS_USUAL: usize = 80;
@@ -140,7 +140,7 @@ impl<'a> Layout<'a> {
             .rposition(|id| shown.contains(id))
             .map_or(first, |last| last + 1)
             .min(first + 2 * if order.end == OrderEnd::Complete { CALLS_USUAL } else { CALLS_MAX });
-        shown.extend(&order.calls[first..end]);
+        shown.extend(order.calls[first..end].iter().copied());
 
         let mut values = vec![value(order.initial.as_ref())];
         let mut position = 0;
@@ -153,8 +153,8 @@ impl<'a> Layout<'a> {
             }
         });
 
-        let processes = set_of(shown.iter().map(|id| operations[id.0].process));
-        let rows = set_of(processes.into_iter().map(drawn.name).map(|name| (name.len(), name)));
+        let processes = SmallSet::from_iter(shown.iter().map(|id| operations[id.0].process));
+        let rows = SmallSet::from_iter(processes.into_iter().map(drawn.name).map(|name| (name.len(), name)));
         let rows: Vec<String> =
             if rows.len() > PROCESSES_MAX { Vec::new() } else { rows.into_iter().map(|row| row.1).collect() };
 
@@ -179,7 +179,7 @@ impl<'a> Layout<'a> {
     /// Places the bars, the points of `order`, and the faults. `values` has the value before each point, and
     /// after the last.
     fn place(&mut self, order: &[OperationId], values: &[String], faults: &[(u64, String)]) {
-        let bar_of = map_of(self.bars.iter().enumerate().map(|(index, bar)| (bar.id, index)));
+        let bar_of = SmallMap::from_iter(self.bars.iter().enumerate().map(|(index, bar)| (bar.id, index)));
         let mut stops = Vec::new();
         for (index, bar) in self.bars.iter().enumerate() {
             stops.push((bar.call.call.number, Stop::Call(index)));
@@ -273,7 +273,7 @@ fn window(
     all: &[OperationId],
     order: &Order,
     conflict: &[OperationId],
-) -> BTreeSet<OperationId> {
+) -> SmallSet<OperationId> {
     let last = match order.end {
         OrderEnd::Complete => return all.iter().copied().take(CALLS_USUAL).collect(),
         OrderEnd::Blocked(id) => operations[id.0].end.map(|end| end.number),

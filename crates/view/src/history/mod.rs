@@ -17,7 +17,7 @@ use seaworthy_record::history::{History, Model, OperationId};
 use seaworthy_record::record::{Note, Record, Role};
 use seaworthy_record::violation::{Property, Violation};
 use sim_core::Fault;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// The most keys of a history without a violation that are drawn on its own page, and in the report of a run.
 const KEYS_MAX: usize = 20;
@@ -79,7 +79,7 @@ impl Records<'_> {
         }
 
         let mut oracle = Linearizability::default();
-        let mut clients = BTreeMap::new();
+        let mut clients = SmallMap::new();
         let mut faults = Vec::new();
         let words = crate::words::Words::new(self.nodes, false, false);
         let kills = crate::kills::Kills::among(self.lines, self.is_opaque());

@@ -4,6 +4,7 @@ use super::layout::{Layout, room};
 use super::*;
 use seaworthy_record::history::{Action, Outcome};
 use sim_core::{RandomStream, VirtualTime};
+use std::collections::BTreeMap;
 
 /// Returns a history in which `clients` clients put and get, and whose last read is stale.
 fn stale(clients: u64, calls: u64, text: &str) -> History {

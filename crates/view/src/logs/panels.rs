@@ -6,6 +6,7 @@ use crate::cluster::{Cluster, Mark};
 use crate::records::Records;
 use seaworthy_checker::cluster_state::{ClusterState, LogCell, LogState, NodeState};
 use seaworthy_record::record::{Hash64, Note, Record};
+use sim_core::small_map::SmallSet;
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,7 +48,7 @@ pub(super) fn nodes_to_draw(run: Records<'_>, moments: &[PanelPosition<'_>]) -> 
     let end = moments.last().map_or(0, |moment| moment.end);
     let failing = moments.last().and_then(|moment| moment.violation?.node);
     let leaders = run.lines[..end].iter().rev().filter_map(|(_, record)| Some(new_leader(record)?.0));
-    let mut nodes = BTreeSet::new();
+    let mut nodes = SmallSet::new();
     for node in failing.into_iter().chain(leaders).chain(ProcessId::all(run.nodes)) {
         if node.0 < run.nodes && nodes.len() < NODES_MAX {
             nodes.insert(node);
@@ -109,7 +110,7 @@ const fn log_of(node: &NodeState) -> &LogState {
 }
 
 /// Returns the columns for some indexes, with a gap wherever indexes are left out.
-fn with_gaps(indexes: &BTreeSet<u64>) -> Vec<Option<u64>> {
+fn with_gaps(indexes: &SmallSet<u64>) -> Vec<Option<u64>> {
     let mut columns = Vec::new();
     let mut previous = 0;
     for index in indexes {
@@ -167,7 +168,7 @@ impl Logs {
         wanted.extend(nodes.iter().filter_map(|node| removed(node).next()));
         wanted.extend(ends().chain(logs().map(LogState::base)).filter(|index| *index > 0));
 
-        let mut indexes = BTreeSet::new();
+        let mut indexes = SmallSet::new();
         for distance in (0..).take(COLUMNS_MAX) {
             for index in wanted
                 .iter()

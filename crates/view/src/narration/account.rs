@@ -87,7 +87,7 @@ impl Account {
         let (repeated, wait) =
             waited.map(|violation| explainer.failed_wait(run, violation, &sentences)).unwrap_or_default();
         decide(&mut sentences, wait.refusals.iter().copied());
-        decisive.extend(&wait.refusals);
+        decisive.extend(wait.refusals.iter().copied());
         let progress = waited.map(|violation| Progress::of(run, violation)).unwrap_or_default();
         let heading = repeated.as_ref().map(|repeated| progress.heading(repeated.second_half));
 

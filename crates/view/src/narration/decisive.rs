@@ -9,19 +9,18 @@ use seaworthy_record::record::{Action, BEGINNINGS, MessageFacts, Note, Record, R
 use seaworthy_record::violation::{Facts, Property, Violation};
 use serde_json::Value;
 use sim_core::record::MarkKind;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{MessageId, ProcessId, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// How many of the last calls explain a failure of the state machine of a test.
 const MACHINE_CALLS_MAX: usize = 12;
 
 /// The nodes, terms, indexes and reads that the facts of a violation name.
 struct NamedInFacts {
-    nodes: BTreeSet<u64>,
-    terms: BTreeSet<u64>,
-    indexes: BTreeSet<u64>,
-    reads: BTreeSet<u64>,
+    nodes: SmallSet<u64>,
+    terms: SmallSet<u64>,
+    indexes: SmallSet<u64>,
+    reads: SmallSet<u64>,
 }
 
 impl NamedInFacts {
@@ -30,7 +29,7 @@ impl NamedInFacts {
     fn by(violation: &Violation) -> Self {
         let facts = serde_json::to_value(&violation.facts).unwrap_or(Value::Null);
         let numbers = |fields: &[&str]| fields.iter().filter_map(|field| facts[field].as_u64()).collect();
-        let mut nodes: BTreeSet<u64> = numbers(&["to", "other", "first", "second", "candidate"]);
+        let mut nodes: SmallSet<u64> = numbers(&["to", "other", "first", "second", "candidate"]);
         nodes.extend(violation.node.map(|node| u64::from(node.0)));
 
         Self {
@@ -56,7 +55,7 @@ pub(super) fn records(
     run: Records<'_>,
     violation: &Violation,
     counted: Option<&QuorumMessages>,
-) -> BTreeSet<u64> {
+) -> SmallSet<u64> {
     let named = NamedInFacts::by(violation);
     let calls = violation.conflicting_calls();
     let is_about_votes = matches!(violation.property, Property::ElectionSafety | Property::DurableVote);
@@ -64,18 +63,18 @@ pub(super) fn records(
         run.has_inferred_records() && violation.property == Property::StateMachineSafety;
     let is_named = |process: ProcessId| named.nodes.contains(&process.0.into());
 
-    let mut found = BTreeSet::new();
+    let mut found = SmallSet::new();
     let mut machine_calls = Vec::new();
     // The first and the last record of each kind, by a name and two numbers.
-    let mut first = BTreeMap::new();
-    let mut last = BTreeMap::new();
-    let mut open_calls = BTreeSet::new();
+    let mut first = SmallMap::new();
+    let mut last = SmallMap::new();
+    let mut open_calls = SmallSet::new();
     let mut cause = None;
 
     for (Stamp { number, .. }, record) in run.up_to(violation.record) {
         let node = record.process().map_or(0, |process| u64::from(process.0));
         let mut keep_first = |key: (&'static str, u64, u64)| {
-            first.entry(key).or_insert(*number);
+            first.get_or_insert(key, *number);
         };
         let mut keep_last = |key: (&'static str, u64, u64)| {
             last.insert(key, *number);
@@ -113,7 +112,7 @@ pub(super) fn records(
                 {
                     keep_last(("elects", node, 0));
                 }
-                Note::Truncate { from } if named.indexes.range(from..).next().is_some() => {
+                Note::Truncate { from } if named.indexes.range(*from..).next().is_some() => {
                     keep_last(("truncate", node, 0))
                 }
                 Note::Append { index, term, .. } if named.indexes.contains(index) => {
@@ -123,7 +122,7 @@ pub(super) fn records(
                     }
                 }
                 Note::Commit { index } => {
-                    for it in named.indexes.range(..=index) {
+                    for it in named.indexes.range(..=*index) {
                         keep_first(("commit", *it, 0));
                     }
                 }
@@ -156,12 +155,12 @@ pub(super) fn records(
     }
 
     if violation.may_come_from_test_machine() {
-        found.extend(machine_calls.iter().rev().take(MACHINE_CALLS_MAX));
+        found.extend(machine_calls.iter().rev().take(MACHINE_CALLS_MAX).copied());
     }
 
     // These properties are found after the event that breaks them.
     let is_late = violation.property == Property::Linearizability || violation.is_failed_step();
-    let mut messages = BTreeSet::new();
+    let mut messages = SmallSet::new();
     if !is_late && !violation.property.needs_live_end() {
         found.insert(violation.record);
         messages.extend(cause.map(MessageId::original));
@@ -196,7 +195,7 @@ pub(super) fn records(
 /// Returns the messages that may have confirmed a read which began at the record `asked`: the last one from
 /// each other node, with the record of its delivery. Any kind counts, because a library may have its own.
 fn confirmations(run: Records<'_>, violation: &Violation, asked: u64) -> Vec<(u64, MessageId)> {
-    let mut last = BTreeMap::new();
+    let mut last = SmallMap::new();
     for (stamp, record) in &run.up_to(violation.record)[run.up_to(asked).len()..] {
         if let Record::Delivered { id, .. } = record
             && Some(id.to) == violation.node
@@ -255,13 +254,13 @@ impl QuorumMessages {
         let campaign =
             if run.has_inferred_records() { Some(first_request(run, violation, node)?) } else { None };
 
-        let mut last = BTreeMap::new();
+        let mut last = SmallMap::new();
         for (stamp, record) in run.up_to(violation.record).iter().rev() {
             if let Record::Delivered { id, facts } = record
                 && id.to == node
                 && counts(facts)
             {
-                last.entry(id.from).or_insert((stamp.number, *id, *facts));
+                last.get_or_insert(id.from, (stamp.number, *id, *facts));
             }
 
             let has_role = match record {

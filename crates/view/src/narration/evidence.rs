@@ -19,7 +19,7 @@ use seaworthy_record::text::time;
 use seaworthy_record::violation::Violation;
 use sim_core::ProcessId;
 use sim_core::order::sort_by_key;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 /// The most stalls that are described: of a minimal reproduction, which probably needs each of them, and of
 /// another run.
@@ -48,7 +48,7 @@ impl<'a> Evidence<'a> {
     pub(super) fn new(
         run: Records<'a>,
         violation: &'a Violation,
-        decisive: &BTreeSet<u64>,
+        decisive: &SmallSet<u64>,
         options: ExplainOptions<'_>,
     ) -> Self {
         let explainer = explainer(run);
@@ -100,7 +100,7 @@ impl<'a> Evidence<'a> {
     /// Returns all but the stack. `number` says which event shows a record.
     pub(super) fn lines(
         &self,
-        decisive: &BTreeSet<u64>,
+        decisive: &SmallSet<u64>,
         words: &Words,
         number: impl Fn(u64) -> u64,
     ) -> Vec<String> {
@@ -119,7 +119,7 @@ impl<'a> Evidence<'a> {
         lines.extend(self.printed(self.violation.node, self.violation.record, ""));
 
         for (stall, spanned) in &self.stalls {
-            let spanned = Vec::from_iter(spanned.iter().map(|it| number(*it)).collect::<BTreeSet<u64>>());
+            let spanned = Vec::from_iter(spanned.iter().map(|it| number(*it)).collect::<SmallSet<u64>>());
             let spans = match spanned.len() {
                 0 => String::new(),
                 1 => format!(", which spans the decisive event {}", spanned[0]),

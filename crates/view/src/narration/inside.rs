@@ -15,8 +15,8 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_record::record::{ProgramNote, Role};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Facts, Property, Violation};
+use sim_core::small_map::SmallSet;
 use sim_core::{ProcessId, VirtualTime};
-use std::collections::BTreeSet;
 
 /// The most printed lines.
 const PRINTED_MAX: usize = 5;
@@ -37,7 +37,7 @@ impl Explainer for FromInside {
         run: Records<'_>,
         violation: &Violation,
         counted: Option<&QuorumMessages>,
-    ) -> BTreeSet<u64> {
+    ) -> SmallSet<u64> {
         decisive::records(run, violation, counted)
     }
 

@@ -11,7 +11,6 @@ use seaworthy_record::text::{time, width};
 use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
 use sim_core::{Stamp, VirtualTime};
-use std::collections::BTreeMap;
 
 /// The width for which rows are counted.
 const COLUMNS: usize = 80;
@@ -94,7 +93,7 @@ impl Listing<'_> {
         let mut room =
             room.saturating_sub(1 + usize::from(dropped.number > 0) + usize::from(self.repeated.is_some()));
 
-        let mut chosen = BTreeMap::new();
+        let mut chosen = Vec::new();
         for (weight, index) in self.by_weight(is_minimal) {
             let text = format!("{}.", self.sentences[index].spell(self.words));
             let needed = rows(&text, indent, indent);
@@ -102,8 +101,9 @@ impl Listing<'_> {
                 break;
             }
             room = room.saturating_sub(needed);
-            chosen.insert(index, text);
+            chosen.push((index, text));
         }
+        sort_by_key(&mut chosen, |(index, _)| *index);
 
         let mut lines = Vec::new();
         if dropped.number > 0 {

@@ -6,8 +6,7 @@
 
 use super::sentences::{Cause, Sentence};
 use sim_core::VirtualTime;
-use sim_core::order::set_of;
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::small_map::{SmallMap, SmallSet};
 
 /// A wait with fewer events is shown in full.
 const WAIT_MIN: usize = 60;
@@ -47,7 +46,7 @@ impl Loop {
         if is_idle {
             missing = frequent(true);
         }
-        let recurring = set_of(kinds[half..].iter().copied());
+        let recurring = SmallSet::from_iter(kinds[half..].iter().copied());
         let is_in_loop =
             |at: &usize| kinds[*at..*at + WAIT_MIN / 2].iter().all(|kind| recurring.contains(kind));
         let starts = || (0..=half).filter(|at| missing.contains(&kinds[*at])).filter(is_in_loop);
@@ -95,10 +94,10 @@ fn kinds(sentences: &[Sentence]) -> Vec<usize> {
     kinds
 }
 
-fn frequent(kinds: impl Iterator<Item = usize>) -> BTreeSet<usize> {
-    let mut counts: BTreeMap<usize, usize> = BTreeMap::new();
+fn frequent(kinds: impl Iterator<Item = usize>) -> SmallSet<usize> {
+    let mut counts: SmallMap<usize, usize> = SmallMap::new();
     for kind in kinds {
-        *counts.entry(kind).or_default() += 1;
+        *counts.get_or_default(kind) += 1;
     }
     let most = counts.values().copied().max().unwrap_or_default();
     counts

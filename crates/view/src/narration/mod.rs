@@ -41,8 +41,8 @@ use seaworthy_record::record::{BEGINNINGS, Hash64, MessageFacts, Record};
 use seaworthy_record::violation::Violation;
 use sentences::{Sentence, describe};
 use sim_core::order::sort_by_key;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Stamp, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The most nodes whose goroutines are listed.
 const NODES_MAX: usize = 2;
@@ -61,7 +61,7 @@ trait Explainer {
         run: Records<'_>,
         violation: &Violation,
         counted: Option<&QuorumMessages>,
-    ) -> BTreeSet<u64>;
+    ) -> SmallSet<u64>;
 
     /// Returns what most likely leads to the cause, if the decisive events do not show it.
     fn clues(&self, _: Records<'_>, _: &Violation) -> Vec<Clue> {
@@ -234,7 +234,7 @@ pub fn sentence(nodes: u16, lines: &[(Stamp, Record)], number: u64) -> Option<St
 pub struct Narrator {
     words: Words,
     /// Why votes were refused, by record.
-    reasons: BTreeMap<u64, String>,
+    reasons: SmallMap<u64, String>,
 }
 
 impl Narrator {

@@ -13,10 +13,8 @@ use seaworthy_checker::cluster_state::{ClusterState, NodeState};
 use seaworthy_record::record::{Members, MessageFacts, Note, Record, Role};
 use seaworthy_record::text::{escaped, time};
 use seaworthy_record::violation::{Property, Violation, node_list};
-use sim_core::order::set_of;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{Fault, ProcessId};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The most nodes, and the most obstacles, that are listed.
 const LINES_MAX: usize = 7;
@@ -63,17 +61,17 @@ struct Link {
 /// What happened in the loop.
 #[derive(Default)]
 struct Traffic {
-    links: BTreeMap<(ProcessId, ProcessId), Link>,
+    links: SmallMap<(ProcessId, ProcessId), Link>,
     campaigns: u64,
     leaders: u64,
     /// The voters whose votes have reached each candidate in time, by its term.
-    votes: SmallMap<ProcessId, BTreeMap<u64, BTreeSet<ProcessId>>>,
+    votes: SmallMap<ProcessId, SmallMap<u64, SmallSet<ProcessId>>>,
     /// In which record nodes have stopped by themselves, at any time, and why.
     stopped: SmallMap<ProcessId, (u64, String)>,
     /// The record and the index of the last snapshot that each program has acknowledged since its start.
     snapshots: SmallMap<ProcessId, (u64, u64)>,
     /// The first record of the loop with each kind of refusal, by the link of the request.
-    first_refusals: BTreeMap<(Refused, (ProcessId, ProcessId)), u64>,
+    first_refusals: SmallMap<(Refused, (ProcessId, ProcessId)), u64>,
 }
 
 /// The state of a cluster when a wait failed.
@@ -180,7 +178,7 @@ fn healed(run: Records<'_>, violation: &Violation) -> Vec<ProcessId> {
         Record::Injected { fault: Fault::HealDisk { process } } => Some(*process),
         _ => None,
     });
-    Vec::from_iter(healed.collect::<BTreeSet<_>>())
+    Vec::from_iter(healed.collect::<SmallSet<_>>())
 }
 
 fn healing(nodes: u16, healed: &[ProcessId]) -> Option<String> {
@@ -285,7 +283,7 @@ impl Traffic {
             MessageFacts::AppendEntriesRefused { .. } => Refused::Entries,
             _ => return,
         };
-        self.first_refusals.entry((refused, (id.to, id.from))).or_insert(number);
+        self.first_refusals.get_or_insert((refused, (id.to, id.from)), number);
     }
 
     /// Returns the first refusals of the most suspicious kind, from nodes that never agree.
@@ -294,7 +292,7 @@ impl Traffic {
             Refused::Entries => link.rejects_all_entries(),
             Refused::AllowedVote | Refused::OtherVote => link.refuses_all_votes(),
         };
-        let lasting = set_of(
+        let lasting = SmallSet::from_iter(
             self.first_refusals
                 .iter()
                 .filter(|((refused, link), _)| self.links.get(link).is_some_and(|link| lasts(*refused, link)))
@@ -311,7 +309,7 @@ impl Traffic {
             Record::Noted { note: Note::Role { role: Role::Leader, .. }, .. } => self.leaders += 1,
             Record::Noted { note: Note::Role { role: Role::Candidate, .. }, .. } => self.campaigns += 1,
             Record::Delivered { id, facts } => {
-                let link = self.links.entry((id.from, id.to)).or_default();
+                let link = self.links.get_or_default((id.from, id.to));
                 link.arrived += 1;
                 match facts {
                     MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. } => {
@@ -328,15 +326,15 @@ impl Traffic {
                             .node(id.to)
                             .is_some_and(|it| (it.role, it.term) == (Role::Candidate, *term)) =>
                     {
-                        self.votes.get_or_default(id.to).entry(*term).or_default().insert(id.from);
+                        self.votes.get_or_default(id.to).get_or_default(*term).insert(id.from);
                     }
                     _ => {}
                 }
             }
 
             Record::Sent { id, facts, .. } => {
-                self.links.entry((id.from, id.to)).or_default().sent += 1;
-                let link = self.links.entry((id.to, id.from)).or_default();
+                self.links.get_or_default((id.from, id.to)).sent += 1;
+                let link = self.links.get_or_default((id.to, id.from));
                 match *facts {
                     MessageFacts::RequestVote { .. } | MessageFacts::PreVote { .. } => self.campaigns += 1,
                     MessageFacts::RequestVoteResponse { granted, .. }
@@ -365,7 +363,7 @@ impl Traffic {
     /// Describes a node that keeps getting enough votes while no node begins to lead.
     fn unused_wins(&self, node: ProcessId, state: &ClusterState) -> Option<String> {
         let members = &state.node(node)?.members;
-        let are_enough = |voters: &&BTreeSet<_>| members.is_quorum(|it| it == node || voters.contains(&it));
+        let are_enough = |voters: &&SmallSet<_>| members.is_quorum(|it| it == node || voters.contains(&it));
         let wins = self.votes[&node].values().filter(are_enough).count();
         (self.leaders == 0 && wins > 1).then(|| {
             format!("node {node} receives the votes of a quorum in {wins} terms, but acts as leader in none")

@@ -18,11 +18,10 @@ use crate::words::phrase::Phrase;
 use seaworthy_record::record::{ClientNote, Directive, Note, ProgramNote, Record, Role, StepResult};
 use seaworthy_record::text::{inert, time};
 use seaworthy_record::violation::{Property, Violation};
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, RecordKind, Stamp, VirtualTime};
-use std::collections::BTreeSet;
 
 /// The most calls that are all listed.
 const CALLS_MAX: usize = 12;
@@ -51,7 +50,7 @@ impl Explainer for ThroughClients {
         sentences(run, last, is_verbose)
     }
 
-    fn decisive(&self, run: Records<'_>, violation: &Violation, _: Option<&QuorumMessages>) -> BTreeSet<u64> {
+    fn decisive(&self, run: Records<'_>, violation: &Violation, _: Option<&QuorumMessages>) -> SmallSet<u64> {
         decisive(run, violation)
     }
 
@@ -128,10 +127,10 @@ fn has_died(run: Records<'_>, node: ProcessId, record: u64) -> bool {
 
 /// Returns the decisive records: the calls that conflict or keep failing, and the crashes around them. For a
 /// death, only the crashes of its own node count.
-fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64> {
+fn decisive(run: Records<'_>, violation: &Violation) -> SmallSet<u64> {
     let exchanges = run.words(false, false).exchanges;
     let end_of = |call: u64| exchanges.at(call).and_then(|it| it.end).map_or(call, |end| end.number);
-    let mut found = set_of(violation.conflicting_calls().into_iter().map(end_of));
+    let mut found = SmallSet::from_iter(violation.conflicting_calls().into_iter().map(end_of));
     let since = found.first().copied().unwrap_or(u64::MAX);
     let has_waited = violation.property == Property::Convergence || violation.is_failed_step();
     let counts = |node: &ProcessId| violation.death_kind().is_none() || violation.node == Some(*node);

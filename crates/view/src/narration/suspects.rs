@@ -11,7 +11,7 @@ use seaworthy_record::record::{Note, Record};
 use seaworthy_record::violation::{Facts, Property, Violation};
 use sim_core::ProcessId;
 use sim_core::order::sort_by_key;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 /// The most actions whose source lines are listed.
 const ACTIONS_MAX: usize = 6;
@@ -31,7 +31,7 @@ pub(super) struct Suspect {
 
 /// Returns the voters that had an entry which their new leader lacks, and the nodes that have removed
 /// entries. The node of the violation comes last.
-pub(super) fn nodes(run: Records<'_>, violation: &Violation, decisive: &BTreeSet<u64>) -> Vec<Suspect> {
+pub(super) fn nodes(run: Records<'_>, violation: &Violation, decisive: &SmallSet<u64>) -> Vec<Suspect> {
     let lacked = match violation.facts.as_deref() {
         Some(Facts::LeaderLacksEntry { index, .. }) => Some(*index),
         _ => None,
@@ -68,7 +68,7 @@ pub(super) fn nodes(run: Records<'_>, violation: &Violation, decisive: &BTreeSet
 /// Returns the source lines of the decisive records. `number` says which event shows a record.
 pub(super) fn source_lines(
     run: Records<'_>,
-    decisive: &BTreeSet<u64>,
+    decisive: &SmallSet<u64>,
     suspects: &[Suspect],
     words: &Words,
     number: impl Fn(u64) -> u64,
@@ -76,7 +76,7 @@ pub(super) fn source_lines(
     let mut records = Vec::from_iter(decisive.iter().copied());
     sort_by_key(&mut records, |record| Reverse((suspects.iter().any(|it| it.record == *record), *record)));
 
-    let mut seen = BTreeSet::new();
+    let mut seen = SmallSet::new();
     let actions = records.into_iter().filter_map(|record| Action::of(run, record));
     let mut actions: Vec<_> = actions.filter(|action| seen.insert(action.begin)).take(ACTIONS_MAX).collect();
     sort_by_key(&mut actions, |action| action.begin);

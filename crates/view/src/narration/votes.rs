@@ -7,9 +7,9 @@ use crate::records::Records;
 use crate::text::milliseconds;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_record::record::{BEGINNINGS, MessageFacts, Note, Record};
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// How many unanswered requests of a candidate are remembered. A voter may ignore requests.
 const WAITING_MAX: usize = 16;
@@ -35,13 +35,13 @@ struct Reason {
 /// Follows the requests for votes in a run.
 pub(super) struct Votes {
     pub(super) state: ClusterState,
-    waiting: BTreeMap<Poll, VecDeque<Request>>,
+    waiting: SmallMap<Poll, VecDeque<Request>>,
     /// The request that started the current event.
     current: Option<Poll>,
     /// When each node last heard from a leader, and the term of that leader.
     heard: SmallMap<ProcessId, (VirtualTime, u64)>,
     /// The nodes that started with a log that the records do not show.
-    pub(super) unknown_logs: BTreeSet<ProcessId>,
+    pub(super) unknown_logs: SmallSet<ProcessId>,
     /// The last record that sends a refusal which no rule of Raft asks for.
     pub(super) unexplained: Option<u64>,
     /// Whether records are inferred. A node may then handle a request long after it has arrived.
@@ -55,10 +55,10 @@ impl Votes {
         let shows_disks = run.shows_disks();
         Self {
             state: run.state_before(&[]),
-            waiting: BTreeMap::new(),
+            waiting: SmallMap::new(),
             current: None,
             heard: SmallMap::new(),
-            unknown_logs: BTreeSet::new(),
+            unknown_logs: SmallSet::new(),
             unexplained: None,
             has_inferred_records,
             shows_disks,
@@ -121,7 +121,7 @@ impl Votes {
 
         let reason = self.reason(at, id, term, last);
         let poll = (id.to, id.from, is_pre_vote);
-        let waiting = self.waiting.entry(poll).or_default();
+        let waiting = self.waiting.get_or_default(poll);
         if waiting.len() == WAITING_MAX {
             waiting.pop_front();
         }

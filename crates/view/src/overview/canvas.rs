@@ -12,8 +12,7 @@ use anstyle::{AnsiColor, Color, Style};
 use seaworthy_record::record::{Note, Record};
 use seaworthy_record::text::{pad, time, width};
 use sim_core::ProcessId;
-use sim_core::order::set_of;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 /// The narrowest sentences. If all lanes would leave less, some nodes get none.
 const TEXT_MIN: usize = 34;
@@ -60,7 +59,7 @@ impl<'a> Canvas<'a> {
         // Of too many nodes, those of the last rows get a lane.
         let actors = rows.iter().rev().filter(|row| row.rank == Rank::Major);
         let actors = actors.filter_map(|row| run.lines[row.position].1.process());
-        let mut nodes = BTreeSet::new();
+        let mut nodes = SmallSet::new();
         for node in actors.chain(ProcessId::all(run.nodes)) {
             if node.0 < run.nodes && nodes.len() < room {
                 nodes.insert(node);
@@ -192,7 +191,7 @@ impl<'a> Canvas<'a> {
 
     fn legend(&self, lanes: &[Vec<Lane>]) -> Vec<String> {
         let all = || lanes.iter().flatten();
-        let standings = set_of(all().map(|(mark, _)| mark.standing));
+        let standings = SmallSet::from_iter(all().map(|(mark, _)| mark.standing));
         let standings = standings.into_iter().filter(|standing| *standing != Standing::Absent);
         let mut legend: Vec<String> = standings.map(|it| format!("{} {}", it.letter(), it.name())).collect();
         if !legend.is_empty() && all().any(|(mark, _)| mark.term.is_some()) {

@@ -14,9 +14,8 @@ use seaworthy_record::record::{Directive, Members, MessageFacts, Note, Record, R
 use seaworthy_record::text::inert;
 use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{Fault, ProcessId, Stamp};
-use std::collections::BTreeSet;
 
 /// Returns the rows up to the violation, in order, and the words for them.
 pub(super) fn read(run: Records<'_>, ascii: bool, violation: Option<u64>) -> (Words, Vec<Row>) {
@@ -106,7 +105,7 @@ struct RowCollector<'a> {
     committed: u64,
     committed_at_backup: u64,
     /// The nodes whose votes each candidate has received in its term.
-    votes: SmallMap<ProcessId, BTreeSet<ProcessId>>,
+    votes: SmallMap<ProcessId, SmallSet<ProcessId>>,
     /// The message that the current event delivers: sender, receiver and term.
     delivered: Option<(ProcessId, ProcessId, u64)>,
     /// The last configuration that a row shows, with its index.

@@ -22,7 +22,7 @@ use seaworthy_record::record::{MESSAGE_KINDS, Note, ProgramNote, Record};
 use seaworthy_record::text::escaped;
 use serde::Serialize;
 use sim_core::Stamp;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 /// A violation.
 #[derive(Serialize)]
@@ -114,7 +114,7 @@ impl<'a> Data<'a> {
         let mut captions = Captions::new(&about.captions);
         let mut records = Vec::with_capacity(4 * lines.len());
         let mut calls = Calls::default();
-        let mut clients = BTreeSet::new();
+        let mut clients = SmallSet::new();
         let mut before = 0;
 
         for (index, (stamp, record)) in lines.iter().enumerate() {

@@ -9,7 +9,6 @@ use seaworthy_record::record::timers::ELECTION;
 use seaworthy_record::record::{MessageFacts, Note, Record};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
-use std::collections::BTreeMap;
 
 /// The nanoseconds by which a drifting clock may round one delay differently.
 const ROUNDING_MAX: u64 = 10;
@@ -28,7 +27,7 @@ struct Timer {
 /// nanoseconds until it is due or -1.
 pub(super) fn rows(lines: &[(Stamp, Record)]) -> Vec<i64> {
     let mut timers: SmallMap<ProcessId, Timer> = SmallMap::new();
-    let mut changes = BTreeMap::new();
+    let mut changes = SmallMap::new();
 
     for (index, (stamp, record)) in lines.iter().enumerate() {
         let Some(process) = record.process() else { continue };

@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 use sim_core::ProcessId;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// The largest integer that a browser represents exactly.
 const COUNTED_MAX: u64 = (1 << 53) - 1;
@@ -25,13 +25,13 @@ pub(super) fn process(process: ProcessId) -> i64 {
 pub(super) struct Texts {
     pub(super) all: IndexSet<String>,
     /// The short form of some texts, for labels.
-    pub(super) short_forms: BTreeMap<i64, i64>,
+    pub(super) short_forms: SmallMap<i64, i64>,
 }
 
 impl Texts {
     /// Returns a list with room for a run of this many records: about half of their texts are unique.
     pub(super) fn of(records: usize) -> Self {
-        Self { all: IndexSet::with_capacity(records / 2), short_forms: BTreeMap::new() }
+        Self { all: IndexSet::with_capacity(records / 2), short_forms: SmallMap::new() }
     }
 
     /// Returns the index of a text.

@@ -13,8 +13,8 @@ use seaworthy_record::record::{
     Directive, Frame, Note, Observation, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
 };
 use seaworthy_record::text::{escaped, shortened, width};
+use sim_core::small_map::SmallSet;
 use sim_core::{Span, Stamp};
-use std::collections::BTreeSet;
 
 /// The most characters of a printed line, except in full views.
 const PRINTED_MAX: usize = 200;
@@ -29,7 +29,7 @@ pub(crate) fn observed_in(record: &Record) -> &[Observation] {
 
 /// Returns the records in which a program leads a term only in hindsight: a late message shows it, and the
 /// next record restores the role that the node has now.
-pub(crate) fn past_leaders(lines: &[(Stamp, Record)]) -> BTreeSet<u64> {
+pub(crate) fn past_leaders(lines: &[(Stamp, Record)]) -> SmallSet<u64> {
     let role = |(_, record): &(Stamp, Record)| match record {
         Record::Noted { process, note: Note::Role { role, .. } } => Some((*process, *role)),
         _ => None,

@@ -4,9 +4,8 @@
 
 use super::files::{in_words, to_do};
 use seaworthy_record::record::{FileAction, FileOperation, Note, ProgramNote, Record};
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{CrashPoint, ProcessId, Stamp, WriteId};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// What became of an operation, unless it simply took place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,11 +46,11 @@ impl Outcome {
 #[derive(Default)]
 pub(crate) struct Outcomes {
     /// By the number of an operation's record.
-    by_record: BTreeMap<u64, Outcome>,
+    by_record: SmallMap<u64, Outcome>,
     /// The operations that a crash has prevented or interrupted, by the number of that crash's record.
-    at_crash: BTreeMap<u64, FileOperation>,
+    at_crash: SmallMap<u64, FileOperation>,
     /// The records in which a Raft node hands over a write, if it goes down before it syncs that write.
-    unissued: BTreeSet<u64>,
+    unissued: SmallSet<u64>,
 }
 
 /// What a process has begun to store.

@@ -7,7 +7,8 @@ use seaworthy_record::history::Model;
 use seaworthy_record::record::{ClientNote, Note, Outcome, Record, Response};
 use seaworthy_record::violation::{Property, Violation};
 use sim_core::Stamp;
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallSet;
 
 type Line = (Stamp, Record);
 
@@ -38,7 +39,7 @@ impl<'a> Records<'a> {
     #[must_use]
     pub fn redirected_calls(self, violation: &Violation) -> Vec<Response> {
         let exchanges = self.reader().exchanges(self.lines, false);
-        let calls = set_of(violation.conflicting_calls());
+        let calls = SmallSet::from_iter(violation.conflicting_calls());
         calls
             .into_iter()
             .filter_map(|call| exchanges.at(call)?.response)

@@ -17,8 +17,8 @@ use crate::words::Words;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
 use seaworthy_record::record::{Directive, Note, ProgramNote, Record};
 use seaworthy_record::violation::{Property, Violation};
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp, VirtualTime};
-use std::collections::BTreeMap;
 
 /// Returns the record at which views mark a violation. Linearizability is checked after the last event, which
 /// is not to blame, so its violation is marked at the end of the run.
@@ -127,7 +127,7 @@ impl<'a> Records<'a> {
     }
 
     /// Returns the `Debug` text for each record that sends or delivers a user's message, by its number.
-    pub(crate) fn message_texts(&self) -> BTreeMap<u64, &'a str> {
+    pub(crate) fn message_texts(&self) -> SmallMap<u64, &'a str> {
         self.payloads.map(|payloads| payloads.texts.by_record(self.lines)).unwrap_or_default()
     }
 

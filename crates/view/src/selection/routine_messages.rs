@@ -3,6 +3,7 @@
 //! The fate of a heartbeat is known only later, so this reads all records before the first row is drawn.
 
 use seaworthy_record::record::{MessageFacts, Record};
+use sim_core::small_map::SmallMap;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -48,10 +49,10 @@ struct MessageTracker {
     novelties: Vec<Novelty>,
     under_way: BTreeMap<MessageId, TrackedMessage>,
     /// The last append on each link: where it starts, how many entries, and its term.
-    last: BTreeMap<Link, (u64, u32, u64)>,
+    last: SmallMap<Link, (u64, u32, u64)>,
     /// Messages that arrived on each link and have no response yet; for routine messages, the index where
     /// they were sent.
-    unanswered: BTreeMap<Link, VecDeque<Option<usize>>>,
+    unanswered: SmallMap<Link, VecDeque<Option<usize>>>,
     /// The link of the current delivery.
     handling: Option<Link>,
 }
@@ -148,7 +149,7 @@ impl MessageTracker {
         self.handling = Some((id.to, id.from));
         match facts {
             MessageFacts::AppendEntries { .. } => {
-                let waiting = self.unanswered.entry((id.to, id.from)).or_default();
+                let waiting = self.unanswered.get_or_default((id.to, id.from));
                 waiting.push_back(trail.map(|trail| trail.sent));
             }
             MessageFacts::AppendEntriesAccepted { .. } | MessageFacts::AppendEntriesRefused { .. } => {

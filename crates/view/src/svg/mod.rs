@@ -17,9 +17,9 @@ use crate::words::phrase;
 use rows::{Row, rows};
 use seaworthy_record::record::{MessageFacts, Note, Record};
 use seaworthy_record::text::{inert, time, wrap};
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{MessageId, ProcessId, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 /// The column with the times.
@@ -268,7 +268,7 @@ impl<'a> Picture<'a> {
 
         let time = time(begin.at.nanos());
         let _ = writeln!(self.texts, "<text class=\"soft\" x=\"8\" y=\"{}\">{time}</text>", top + LINE - 4);
-        let mut drawn = BTreeSet::new();
+        let mut drawn = SmallSet::new();
         for index in &row.heads {
             // Of the lost messages, the first one to each node is enough.
             if drawn.insert(message_to(&self.run.lines[*index].1)) {
@@ -311,7 +311,7 @@ impl<'a> Picture<'a> {
     /// Describes messages that a node loses.
     fn losses(&self, from: ProcessId, indexes: &[usize]) -> String {
         let mut phrases = Vec::new();
-        let mut texts = BTreeSet::new();
+        let mut texts = SmallSet::new();
         for index in indexes {
             let (stamp, record) = &self.run.lines[*index];
             if texts.insert(message_to(record)) {

@@ -18,6 +18,7 @@ use seaworthy_record::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT, WAKE};
 use seaworthy_record::record::wording::{Fields, Tense, death_phrase, named_kind, named_processes};
 use seaworthy_record::record::{Hash64, MessageFacts, Note, Record};
 use seaworthy_record::text::{columns, inert, quoted, time, width};
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{DropReason, InFlight, MessageId, ProcessId, Stamp, TimerId, VirtualTime, WriteId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -49,7 +50,7 @@ pub(super) struct Words {
     /// See [`Records::shows_logs`](crate::Records::shows_logs).
     pub(super) shows_logs: bool,
     /// See [`past_leaders`](crate::program::past_leaders).
-    pub(super) past_leaders: BTreeSet<u64>,
+    pub(super) past_leaders: SmallSet<u64>,
     pub(super) kills: crate::kills::Kills,
     pub(super) outcomes: Outcomes,
     pub(super) exchanges: Exchanges,
@@ -60,7 +61,7 @@ pub(super) struct Words {
     /// The segments of TCP, for the same reason. A copy can be lost after the delivery.
     segments: BTreeMap<MessageId, MessageFacts>,
     /// The content of writes, for the record that reports them as durable.
-    writes: BTreeMap<(ProcessId, WriteId), Vec<String>>,
+    writes: SmallMap<ProcessId, SmallMap<WriteId, Vec<String>>>,
 }
 
 impl Words {
@@ -80,14 +81,14 @@ impl Words {
             reader: reader::of(None),
             shows_disks: true,
             shows_logs: true,
-            past_leaders: BTreeSet::new(),
+            past_leaders: SmallSet::new(),
             kills: crate::kills::Kills::default(),
             outcomes: Outcomes::default(),
             exchanges: Exchanges::default(),
             commands: BTreeMap::new(),
             heartbeats: BTreeSet::new(),
             segments: BTreeMap::new(),
-            writes: BTreeMap::new(),
+            writes: SmallMap::new(),
         }
     }
 
@@ -132,7 +133,7 @@ impl Words {
             Record::Noted { process, note } => match note {
                 Note::Persist { write, hard, log } if self.full => {
                     let contents = persisted(hard.as_ref(), log.as_ref());
-                    self.writes.insert((*process, *write), Vec::from_iter(contents));
+                    self.writes.get_or_default(*process).insert(*write, Vec::from_iter(contents));
                 }
                 Note::PersistSnapshot { write, index } if self.full => {
                     self.holds_too(*process, *write, &format!("snapshot up to index {index}"));
@@ -144,11 +145,7 @@ impl Words {
             },
 
             Record::Crashed { process, .. } => {
-                let lost = (*process, WriteId(0))..=(*process, WriteId(u64::MAX));
-                let lost: Vec<_> = self.writes.range(lost).map(|(key, _)| *key).collect();
-                for key in lost {
-                    self.writes.remove(&key);
-                }
+                self.writes.remove(process);
             }
             _ => {}
         }
@@ -156,7 +153,7 @@ impl Words {
 
     /// Adds to the content of a write.
     fn holds_too(&mut self, process: ProcessId, write: WriteId, what: &str) {
-        self.writes.entry((process, write)).or_default().push(what.to_string());
+        self.writes.get_or_default(process).get_or_default(write).push(what.to_string());
     }
 
     fn cut_short(&self, text: String) -> String {
@@ -318,11 +315,13 @@ impl Words {
             Record::TimerSet { due, .. } => format!("will time out in {}", milliseconds(due.since(stamp.at))),
             Record::TimerFired { process, timer } => format!("reaches its {}", self.timer(*process, *timer)),
             Record::WriteIssued { write, .. } => format!("issues write {}", write.0),
-            Record::WriteDurable { process, write } => match self.writes.get(&(*process, *write)) {
-                Some(parts) if parts.is_empty() => format!("completes write {}: {NOTHING}", write.0),
-                Some(parts) => format!("completes write {}: {}", write.0, parts.join(", ")),
-                None => format!("completes write {}", write.0),
-            },
+            Record::WriteDurable { process, write } => {
+                match self.writes.get(process).and_then(|all| all.get(write)) {
+                    Some(parts) if parts.is_empty() => format!("completes write {}: {NOTHING}", write.0),
+                    Some(parts) => format!("completes write {}: {}", write.0, parts.join(", ")),
+                    None => format!("completes write {}", write.0),
+                }
+            }
 
             Record::Noted { note: Note::Role { term, .. }, .. }
                 if self.past_leaders.contains(&stamp.number) =>

@@ -4,9 +4,9 @@ use crate::files::{self, Kind};
 use seaworthy_failure::words::counted;
 use seaworthy_view::dump;
 use sim_core::disk::tree::{Bytes, Tree};
-use sim_core::order::{map_of, set_of, sort_by_key};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Stamp};
-use std::collections::BTreeMap;
 
 /// The most changed files of a crash that are described, and the most unchanged ones.
 const FILES_MAX: usize = 12;
@@ -32,7 +32,7 @@ pub(crate) fn compare(before: &Tree, after: &Tree) -> Vec<String> {
     let mut changed = Vec::new();
     let mut unchanged = Vec::new();
 
-    for path in set_of(before.keys().chain(after.keys())) {
+    for path in SmallSet::from_iter(before.keys().chain(after.keys())) {
         let [old, new] = [before.get(path), after.get(path)];
         let heading = format!("changed: /{path} was {}, and is now {}", in_words(old), in_words(new));
         match (old, new) {
@@ -57,8 +57,8 @@ pub(crate) fn compare(before: &Tree, after: &Tree) -> Vec<String> {
     [first_files(&changed, "changed file"), first_files(&unchanged, "unchanged file")].concat()
 }
 
-fn by_path(tree: &Tree) -> BTreeMap<String, Kind<'_>> {
-    map_of(files::items(tree).into_iter().map(|item| (item.path, item.kind)))
+fn by_path(tree: &Tree) -> SmallMap<String, Kind<'_>> {
+    SmallMap::from_iter(files::items(tree).into_iter().map(|item| (item.path, item.kind)))
 }
 
 fn first_files(files: &[Vec<String>], noun: &str) -> Vec<String> {

@@ -24,7 +24,8 @@ use seaworthy_record::text::time;
 use seaworthy_record::violation::{Hindrance, Property, Violation};
 use seaworthy_scenario::Origin;
 use seaworthy_view::{ExplainOptions, Explanation, Records};
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallSet;
 use sim_core::tcp::address_of;
 use sim_core::{ProcessId, Stamp};
 use std::io;
@@ -280,12 +281,13 @@ impl<'a> Report<'a> {
         out.block("The test used these versions and settings:", &lines);
 
         let launches = ProcessId::all(scenario.nodes).flat_map(|node| commands.of(node));
-        let mixes_versions = set_of(launches.map(|launch| &launch.version)).len() > 1;
+        let mixes_versions = SmallSet::from_iter(launches.map(|launch| &launch.version)).len() > 1;
         let machine = |node: ProcessId| {
             let mut line = format!("node {node}: address {}", address_of(node));
             line.extend(commands.of(node).next().map(|launch| format!(", host name {}", launch.host)));
             line.extend(scenario.role_of(node.0).map(|role| format!(", role {role}")));
-            let versions = Vec::from_iter(set_of(commands.of(node).map(|launch| launch.version.as_str())));
+            let versions =
+                Vec::from_iter(SmallSet::from_iter(commands.of(node).map(|launch| launch.version.as_str())));
             if mixes_versions && !versions.is_empty() {
                 line += &format!(", version {}", versions.join(" and "));
             }

@@ -11,8 +11,9 @@ use seaworthy_record::record::{Directive, LogLine, Note, ProgramNote, Record, St
 use seaworthy_record::text::escaped;
 use seaworthy_scenario::link_in_words;
 use seaworthy_view::ExplainOptions;
-use sim_core::order::{map_of, sort_by_key};
+use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
+use sim_core::small_map::SmallMap;
 use sim_core::{Fault, ProcessId, RecordKind, VirtualTime};
 use std::collections::BTreeMap;
 
@@ -59,7 +60,7 @@ struct Candidate {
 impl Report<'_> {
     /// Writes what each node did last with its files. An interrupted update does harm without any lost write.
     pub(super) fn write_last_operations(&self, out: &mut Markdown) {
-        let mut running: BTreeMap<ProcessId, Vec<usize>> = BTreeMap::new();
+        let mut running: SmallMap<ProcessId, Vec<usize>> = SmallMap::new();
         let mut ends = Vec::new();
         for (index, (stamp, record)) in self.lines.iter().enumerate() {
             let Some(node) = record.process().filter(|it| it.0 < self.recording.scenario.nodes) else {
@@ -68,7 +69,7 @@ impl Report<'_> {
             match (record.kind(), ProgramNote::of(record).map(|(_, note)| note)) {
                 (RecordKind::WriteDurable | RecordKind::WriteFailed, _)
                 | (_, Some(ProgramNote::File(_) | ProgramNote::FileFailed(_))) => {
-                    running.entry(node).or_default().push(index);
+                    running.get_or_default(node).push(index);
                 }
                 (RecordKind::Crashed | RecordKind::Panicked, _) => {
                     let Some(mut all) = running.remove(&node) else { continue };
@@ -183,7 +184,7 @@ impl Report<'_> {
 
     /// Appends the host names of the nodes that a text names, unless they only repeat the numbers.
     pub(super) fn with_hosts(&self, text: &str) -> String {
-        let mut hosts = BTreeMap::new();
+        let mut hosts = SmallMap::new();
         let mut is_in_list = false;
         for word in text.split(' ').map(|word| word.trim_matches(|c: char| !c.is_alphanumeric())) {
             let Ok(node) = word.parse::<u16>() else {
@@ -208,10 +209,10 @@ impl Report<'_> {
         let options = ExplainOptions { is_verbose: true, ..ExplainOptions::default() };
         let events = records(self.recording, self.exported).explanation(self.violation, options).listed;
         let of_clients = events.into_iter().filter(|event| self.is_of_client(event.record));
-        let calls = map_of(of_clients.map(|event| (event.record, event.text)));
+        let calls = SmallMap::from_iter(of_clients.map(|event| (event.record, event.text)));
 
         let ready = self.end_of_startup();
-        let mut candidates: BTreeMap<Kind, Vec<Candidate>> = BTreeMap::new();
+        let mut candidates: SmallMap<Kind, Vec<Candidate>> = SmallMap::new();
         for (index, (stamp, record)) in self.lines.iter().enumerate() {
             let is_probe = ready.is_some_and(|ready| stamp.number < ready) && self.involves_client(record);
             if is_probe && self.distance(stamp.number) > 0 {
@@ -222,11 +223,11 @@ impl Report<'_> {
             let found = if is_call { Some((Kind::Call, String::new())) } else { self.classify(index) };
             if let Some((kind, shape)) = found {
                 let distance = self.distance(stamp.number);
-                candidates.entry(kind).or_default().push(Candidate { index, distance, shape });
+                candidates.get_or_default(kind).push(Candidate { index, distance, shape });
             }
         }
 
-        let mut chosen = BTreeMap::new();
+        let mut chosen = SmallMap::new();
         let mut counts = Vec::new();
         for (kind, name, most) in KINDS {
             let all = candidates.remove(&kind).unwrap_or_default();

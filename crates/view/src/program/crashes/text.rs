@@ -12,7 +12,8 @@ use seaworthy_record::record::{FileAction, ProgramNote, Record, UnsyncedOperatio
 use seaworthy_record::text::{escaped, time, width};
 use seaworthy_record::violation::node_list;
 use sim_core::Stamp;
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallSet;
 
 /// The most crashes that get a table, and the most operations in a table.
 const CRASHES_MAX: usize = 3;
@@ -55,7 +56,8 @@ impl<'a> Losses<'a> {
 
     /// Names the other nodes that have the loss of a suspect, if any.
     fn other_nodes(&self, suspect: &Suspect<'a>) -> Option<String> {
-        let nodes = set_of(self.restarts_like(suspect).into_iter().skip(1).map(|(node, _)| node));
+        let nodes =
+            SmallSet::from_iter(self.restarts_like(suspect).into_iter().skip(1).map(|(node, _)| node));
         (!nodes.is_empty()).then(|| node_list(&Vec::from_iter(nodes)))
     }
 
@@ -71,7 +73,7 @@ impl<'a> Losses<'a> {
 
     /// Names the files of the other rivals.
     fn other_losses(&self, guess: &Suspect<'a>) -> Option<String> {
-        let mut paths = set_of(self.rivals(guess).map(Suspect::path));
+        let mut paths = SmallSet::from_iter(self.rivals(guess).map(Suspect::path));
         paths.remove(guess.path());
 
         let mut names = Vec::from_iter(paths.iter().take(LISTED_MAX).map(|path| escaped(path)));
