@@ -10,7 +10,7 @@ use crate::results::FailedRun;
 use seaworthy_failure::recordings::{RECORDS_MAX, Recordings};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::violation::Signature;
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::small_map::SmallMap;
 use std::sync::{Mutex, MutexGuard};
 
 /// The most records that the examples of a campaign keep together.
@@ -18,17 +18,18 @@ const ALL_RECORDS_MAX: usize = 2 * RECORDS_MAX;
 
 /// The signatures of a failure, and the lines of the entries that accept it.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Kind(Vec<Signature>, BTreeSet<usize>);
+struct Kind(Vec<Signature>, Vec<usize>);
 
 impl Kind {
     fn of(run: &FailedRun, accepted: &Accepted) -> Self {
-        Self(run.signature.iter().chain(&run.other_signatures).cloned().collect(), accepted.lines_of(run))
+        let signatures = run.signature.iter().chain(&run.other_signatures);
+        Self(signatures.cloned().collect(), Vec::from_iter(accepted.lines_of(run)))
     }
 }
 
 /// The failures that a replay has confirmed, on any thread: the number and the length of each run, by kind.
 #[derive(Default)]
-pub(crate) struct ConfirmedKinds(Mutex<BTreeMap<Kind, Vec<(u64, u64)>>>);
+pub(crate) struct ConfirmedKinds(Mutex<SmallMap<Kind, Vec<(u64, u64)>>>);
 
 impl ConfirmedKinds {
     pub(crate) fn is_empty(&self) -> bool {
@@ -44,18 +45,18 @@ impl ConfirmedKinds {
 
     pub(crate) fn add(&self, run: &FailedRun, accepted: &Accepted) {
         if !self.cover(run, accepted) {
-            self.kinds().entry(Kind::of(run, accepted)).or_default().push((run.run, run.record));
+            self.kinds().get_or_default(Kind::of(run, accepted)).push((run.run, run.record));
         }
     }
 
-    fn kinds(&self) -> MutexGuard<'_, BTreeMap<Kind, Vec<(u64, u64)>>> {
+    fn kinds(&self) -> MutexGuard<'_, SmallMap<Kind, Vec<(u64, u64)>>> {
         self.0.lock().expect("no thread panics with this lock")
     }
 }
 
 /// The recordings of the shortest run of each kind that is not accepted.
 #[derive(Default)]
-pub struct Examples(BTreeMap<Kind, Example>);
+pub struct Examples(SmallMap<Kind, Example>);
 
 struct Example {
     run: FailedRun,

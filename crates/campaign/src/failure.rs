@@ -9,6 +9,7 @@ use seaworthy_outcome::{Outcome, WarningSum};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
+use sim_core::order::set_of;
 
 /// A failure that a search has just found, and that is not accepted.
 #[derive(Clone, Copy)]
@@ -91,12 +92,7 @@ pub fn failed_run(
         other_signatures: signatures.collect(),
         fails_without_bug,
         evidence,
-        features: outcome
-            .run_stats
-            .server
-            .iter()
-            .flat_map(|run| run.activity.features().into_keys())
-            .collect(),
+        features: set_of(outcome.run_stats.server.iter().flat_map(|run| run.activity.features().into_keys())),
         fails_check_steps: scenario.check_steps && !idle_steps.is_empty(),
         idle_steps,
         record: violation.map_or(outcome.records, |violation| violation.record),

@@ -8,7 +8,7 @@ use core::num::NonZeroU8;
 use seaworthy_fuzz::trials::RUNS_PER_CHUNK;
 use seaworthy_fuzz::{Scope, run_seed};
 use seaworthy_node::{Abilities, Declaration};
-use sim_core::order::set_of;
+use sim_core::small_map::SmallSet;
 
 /// Where the seeds of the runs come from.
 #[derive(Clone, Copy, Debug)]
@@ -106,7 +106,7 @@ impl Plan<'_> {
             return new >= self.failures_max;
         }
         let new = failed.into_iter().filter(|run| self.is_new_failure(run));
-        let kinds = set_of(new.map(|run| &run.signature));
+        let kinds = SmallSet::from_iter(new.map(|run| &run.signature));
         kinds.len() as u64 >= self.failures_max
     }
 

@@ -8,8 +8,9 @@
 
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
 use seaworthy_record::record::{MessageFacts, Note, Record};
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{Digest, Interest, MessageId, Observer, RecordKind, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Larger values count as this one. A higher cap would distinguish more states, most of which mean the same
 /// to Raft.
@@ -41,7 +42,7 @@ impl States {
 pub struct Coverage {
     cluster: ClusterState,
     /// The number of messages in flight, by term and kind.
-    in_flight: BTreeMap<(u64, u8), u32>,
+    in_flight: SmallMap<(u64, u8), u32>,
     states: States,
 }
 
@@ -49,7 +50,7 @@ impl Coverage {
     /// Creates an observer for a cluster of `nodes` nodes, none of which has started.
     #[must_use]
     pub fn new(nodes: u16) -> Self {
-        Self { cluster: ClusterState::new(nodes), in_flight: BTreeMap::new(), states: States::default() }
+        Self { cluster: ClusterState::new(nodes), in_flight: SmallMap::new(), states: States::default() }
     }
 
     /// Returns the states that were reached.
@@ -60,7 +61,7 @@ impl Coverage {
 
     fn message_sent(&mut self, id: MessageId) {
         if id.kind < KINDS {
-            *self.in_flight.entry((id.epoch, id.kind)).or_default() += 1;
+            *self.in_flight.get_or_default((id.epoch, id.kind)) += 1;
         }
     }
 
@@ -91,7 +92,7 @@ impl Coverage {
         for node in nodes {
             let log = leader.or(best).map_or(0, |other| relation(&node.log, &other.log));
             dangerous |= log == CONFLICT && node.up;
-            let rank = |ranks: &BTreeMap<u64, u64>, value| ranks.get(&value).copied().unwrap_or(MOST);
+            let rank = |ranks: &SmallMap<u64, u64>, value| ranks.get(&value).copied().unwrap_or(MOST);
             let parts = [
                 u64::from(node.up),
                 u64::from(node.role.letter() as u32),
@@ -122,8 +123,8 @@ impl Coverage {
 }
 
 /// Ranks the distinct values, the highest first.
-fn ranks(values: impl Iterator<Item = u64>) -> BTreeMap<u64, u64> {
-    let different: BTreeSet<u64> = values.collect();
+fn ranks(values: impl Iterator<Item = u64>) -> SmallMap<u64, u64> {
+    let different: SmallSet<u64> = values.collect();
     different.into_iter().rev().zip((0..).map(|rank: u64| rank.min(MOST))).collect()
 }
 

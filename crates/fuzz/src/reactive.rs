@@ -15,6 +15,7 @@ use seaworthy_scenario::{
     ClockOptions, Crash, DiskOptions, End, LinkRule, NetworkOptions, NodeKey, Provoke, Reaction, Scenario,
     Step, Target, Trigger,
 };
+use sim_core::order::map_of;
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
 /// The numbers of triggers in a chain, each with its weight. Long chains cost more, but reach the bugs that
@@ -66,7 +67,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
         scenario.raft.clock_drift_max = Ratio::from_percent(*stream.pick(&[1, 10, 30]));
         // Leaves room to set clocks back.
         let late = || ClockOptions { offset: Some(Span::from_secs(86_400)), ..ClockOptions::default() };
-        scenario.clocks = (0..scenario.nodes).map(|node| (NodeKey(node), late())).collect();
+        scenario.clocks = map_of((0..scenario.nodes).map(|node| (NodeKey(node), late())));
     }
 
     let on = part(&mut stream, Trigger::USUAL, &[Trigger::TwoLeaders, Trigger::OldMessage]);

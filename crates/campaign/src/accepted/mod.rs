@@ -21,7 +21,7 @@ use seaworthy_outcome::Outcome;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Property, RuleId, Signature};
 use seaworthy_runner::Unavailable;
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::sync::Arc;
 
 /// The fewest failures from which a rate is proposed. An estimate from fewer could be so low that later
@@ -112,7 +112,7 @@ pub struct Accepted {
     /// Whether the command line injects a bug.
     has_bug: bool,
     /// The entries that are far above their usual rate, by line, with the rate that was found.
-    too_frequent: BTreeMap<usize, Rate>,
+    too_frequent: SmallMap<usize, Rate>,
 }
 
 /// Returns whether a signature names a wrong step, and not its harm.
@@ -168,7 +168,7 @@ impl Accepted {
 
         let node = node.map(str::to_string);
         let scenario = scenario.map(str::to_string);
-        Self { file, findings, others, scenario, node, has_bug, too_frequent: BTreeMap::new() }
+        Self { file, findings, others, scenario, node, has_bug, too_frequent: SmallMap::new() }
     }
 
     /// Withdraws all entries.
@@ -178,10 +178,10 @@ impl Accepted {
 
     /// Withdraws the entries that these results have far more often than usual.
     pub fn within_rates(&self, results: &CampaignResults) -> Self {
-        let mut counts = BTreeMap::new();
+        let mut counts = SmallMap::new();
         if has_usual_rates(results) {
             for line in results.failed_without_trials().flat_map(|run| self.lines_of(run)) {
-                let rate = counts.entry(line).or_insert_with(|| Rate { failures: 0, runs: results.runs() });
+                let rate = counts.get_or_insert_with(line, || Rate { failures: 0, runs: results.runs() });
                 rate.failures += 1;
             }
         }
@@ -217,7 +217,7 @@ impl Accepted {
     }
 
     /// Returns the lines of the entries that a run counts for: none, unless each violation has one.
-    pub(crate) fn lines_of(&self, run: &FailedRun) -> BTreeSet<usize> {
+    pub(crate) fn lines_of(&self, run: &FailedRun) -> SmallSet<usize> {
         let line = |signature| Some(self.findings[self.finding_of(run, signature)?].line);
         signatures(run).map(line).collect::<Option<_>>().unwrap_or_default()
     }

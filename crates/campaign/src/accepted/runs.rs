@@ -11,8 +11,8 @@ use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
-use sim_core::order::{set_of, sort_by_key};
-use std::collections::BTreeMap;
+use sim_core::order::sort_by_key;
+use sim_core::small_map::{SmallMap, SmallSet};
 
 /// The accepted failures among some runs.
 pub struct AcceptedRuns<'a> {
@@ -23,11 +23,11 @@ pub struct AcceptedRuns<'a> {
     /// Their steps that did nothing.
     pub idle_steps: WarningSum,
     /// The runs by signature and index of the finding.
-    kinds: BTreeMap<(Option<Signature>, usize), KindCount>,
+    kinds: SmallMap<(Option<Signature>, usize), KindCount>,
     /// The runs of a sweep that match each entry, by its line.
-    matches: BTreeMap<usize, u64>,
+    matches: SmallMap<usize, u64>,
     /// What to say about each entry that a sweep has had far too often, by its line.
-    rate_notes: BTreeMap<usize, String>,
+    rate_notes: SmallMap<usize, String>,
     /// For each finding, whether it occurred, also next to a new violation.
     has_occurred: Vec<bool>,
 }
@@ -72,9 +72,9 @@ impl<'a> AcceptedRuns<'a> {
             accepted,
             runs: 0,
             idle_steps: WarningSum::default(),
-            kinds: BTreeMap::new(),
-            matches: BTreeMap::new(),
-            rate_notes: BTreeMap::new(),
+            kinds: SmallMap::new(),
+            matches: SmallMap::new(),
+            rate_notes: SmallMap::new(),
             has_occurred: vec![false; accepted.findings.len()],
         }
     }
@@ -92,7 +92,7 @@ impl<'a> AcceptedRuns<'a> {
     pub fn add(&mut self, run: &FailedRun) -> bool {
         let mut is_too_frequent = false;
         for line in self.accepted.lines_of(run) {
-            let failures = self.matches.entry(line).or_default();
+            let failures = self.matches.get_or_default(line);
             *failures += 1;
             if let Some(note) = self.accepted.rate_note(line, Rate { failures: *failures, runs: run.run + 1 })
             {
@@ -113,7 +113,7 @@ impl<'a> AcceptedRuns<'a> {
             self.idle_steps.merge(&WarningSum::of_idle_steps(&run.idle_steps));
             for signature in signatures(run) {
                 let finding = self.accepted.finding_of(run, signature).expect("the run is accepted");
-                self.kinds.entry((signature.cloned(), finding)).or_default().add(run);
+                self.kinds.get_or_default((signature.cloned(), finding)).add(run);
             }
         }
         is_accepted
@@ -180,7 +180,7 @@ impl<'a> AcceptedRuns<'a> {
     /// Returns a warning if an entry without evidence has accepted a run.
     fn wide_warning(&self) -> Option<String> {
         let wide = self.kinds().into_iter().filter(|kind| kind.finding.is_wide());
-        let lines = set_of(wide.map(|kind| kind.finding.line));
+        let lines = SmallSet::from_iter(wide.map(|kind| kind.finding.line));
         let lines: Vec<String> = lines.iter().map(usize::to_string).collect();
         (!lines.is_empty()).then(|| {
             format!(

@@ -51,7 +51,7 @@ use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;
 use seaworthy_record::violation::Signature;
 use seaworthy_runner::Unavailable;
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::sync::{Arc, Mutex};
 use waves::Waves;
 
@@ -127,11 +127,11 @@ pub(crate) struct Search<'a> {
     /// The runs that the time limit has abandoned, with the time that each has taken.
     unfinished: Mutex<Vec<(OverlongRun, Duration)>>,
     /// A failure of each kind that may join no chunk, by its signatures.
-    strays: Mutex<BTreeMap<Vec<Signature>, StrayFailure>>,
+    strays: Mutex<SmallMap<Vec<Signature>, StrayFailure>>,
     /// The kinds of which the front end has had a confirmed failure.
-    announced: Mutex<BTreeSet<Option<Signature>>>,
+    announced: Mutex<SmallSet<Option<Signature>>>,
     /// The kinds for which the clock keeps time.
-    to_shrink: Mutex<BTreeSet<Option<Signature>>>,
+    to_shrink: Mutex<SmallSet<Option<Signature>>>,
 }
 
 /// Makes the runs and the trials of chunks. Its front end must be `Sync` only if threads share it.

@@ -40,7 +40,7 @@ impl StrayFailure {
 impl Search<'_> {
     /// Keeps a failure that may be new, unless one of its kind is kept.
     pub(crate) fn note_stray(&self, stray: StrayFailure) {
-        self.strays.lock().expect(UNPOISONED).entry(stray.outcome.signatures()).or_insert(stray);
+        self.strays.lock().expect(UNPOISONED).get_or_insert(stray.outcome.signatures(), stray);
     }
 
     /// Does the same for a server's run or trial that has just ended, if it has failed and no entry accepts

@@ -12,7 +12,7 @@ use crate::Shard;
 use crate::results::{CampaignResults, Chunk};
 use core::ops::Range;
 use seaworthy_fuzz::trials::{InjectionPoints, Share};
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 /// A wave is one chunk wider for each of this many chunks before it. Faster growth would need fewer
@@ -49,7 +49,7 @@ struct Learned {
     /// The sum of the waves that are over.
     known: Arc<InjectionPoints>,
     /// The later chunks, by their numbers.
-    later: BTreeMap<u64, InjectionPoints>,
+    later: SmallMap<u64, InjectionPoints>,
 }
 
 impl Waves {
@@ -85,9 +85,10 @@ impl Waves {
     pub(super) fn known_to(&self, number: u64) -> Arc<InjectionPoints> {
         let Learned { known, later } = &mut *self.learned();
         let first = self.first_of(number);
-        while let Some(earlier) = later.first_entry().filter(|entry| *entry.key() < first) {
-            Arc::make_mut(known).merge(&earlier.remove());
+        for (_, earlier) in later.range(..first) {
+            Arc::make_mut(known).merge(earlier);
         }
+        later.retain(|chunk, _| *chunk >= first);
         Arc::clone(known)
     }
 

@@ -12,8 +12,8 @@ use seaworthy_record::violation::{RuleId, Violation};
 use seaworthy_runner::internals::{is_flow, require_verdict};
 use seaworthy_runner::{Done, Limits, Unavailable, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Step};
+use sim_core::small_map::SmallMap;
 use sim_core::{Interest, Observer, ProcessId, Stamp};
-use std::collections::BTreeMap;
 
 /// The options that an entry can demand. `mixed_` means on for some nodes and off for others.
 pub const OPTIONS: [&str; 8] = [
@@ -55,7 +55,7 @@ pub fn collect(
         violation,
         evidence: Evidence::new(),
         finder: EventFinder::new(cluster),
-        events: BTreeMap::new(),
+        events: SmallMap::new(),
         stalled: Vec::new(),
     };
     let mut log = Vec::new();
@@ -96,7 +96,7 @@ pub fn collect(
     }
 
     // Never empty, unlike the evidence in older results.
-    collector.evidence.entry(EvidenceKind::After).or_default();
+    collector.evidence.get_or_default(EvidenceKind::After);
     Ok(collector.evidence)
 }
 
@@ -128,7 +128,7 @@ struct Collector<'a> {
     evidence: Evidence,
     finder: EventFinder,
     /// The age of the last event of each kind on each node.
-    events: BTreeMap<(ProcessId, Event), u64>,
+    events: SmallMap<(ProcessId, Event), u64>,
     /// The node and the innermost frame of each stall that has not ended.
     stalled: Vec<(ProcessId, Frame)>,
 }
@@ -145,7 +145,7 @@ impl Collector<'_> {
     }
 
     fn add(&mut self, kind: EvidenceKind, name: &str, age: u64) {
-        let names = self.evidence.entry(kind).or_default();
+        let names = self.evidence.get_or_default(kind);
         let least = names.entry(name.to_string()).or_insert(age);
         *least = age.min(*least);
 

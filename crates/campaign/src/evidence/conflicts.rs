@@ -7,7 +7,7 @@
 use seaworthy_checker::cluster_state::{ClusterState, LogState};
 use seaworthy_record::record::{MessageFacts, Record};
 use sim_core::ProcessId;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// The most terms for which the leader's log is kept, to bound memory in a run with endless elections.
 const TERMS_MAX: usize = 64;
@@ -24,7 +24,7 @@ struct Offer {
 /// What a node has received since its start.
 #[derive(Default)]
 struct Received {
-    by_term: BTreeMap<u64, Offer>,
+    by_term: SmallMap<u64, Offer>,
     /// Whether another message that may remove entries has followed the last `AppendEntries`.
     has_other_reason: bool,
 }
@@ -33,8 +33,8 @@ struct Received {
 #[derive(Default)]
 pub(super) struct Conflicts {
     /// The log with which the leader of each term began. All its later entries are of that term.
-    first_logs: BTreeMap<u64, LogState>,
-    received: BTreeMap<ProcessId, Received>,
+    first_logs: SmallMap<u64, LogState>,
+    received: SmallMap<ProcessId, Received>,
 }
 
 impl Conflicts {
@@ -45,12 +45,12 @@ impl Conflicts {
             }
             Record::Sent { id, facts: MessageFacts::AppendEntries { term, .. }, .. } => {
                 let Some(leader) = cluster.node(id.from) else { return };
-                self.first_logs.entry(*term).or_insert_with(|| leader.log.clone());
+                self.first_logs.get_or_insert_with(*term, || leader.log.clone());
                 if self.first_logs.len() > TERMS_MAX {
                     self.first_logs.pop_first();
                 }
             }
-            Record::Delivered { id, facts } => self.received.entry(id.to).or_default().add(facts),
+            Record::Delivered { id, facts } => self.received.get_or_default(id.to).add(facts),
             _ => {}
         }
     }
@@ -87,12 +87,12 @@ impl Received {
     fn add(&mut self, facts: &MessageFacts) {
         match *facts {
             MessageFacts::AppendEntries { term, prev_index, entries, .. } => {
-                let offer = self.by_term.entry(term).or_default();
+                let offer = self.by_term.get_or_default(term);
                 offer.last = offer.last.max(prev_index.saturating_add(entries.into()));
                 self.has_other_reason = false;
             }
             MessageFacts::InstallSnapshot { term, index, done, .. } => {
-                let offer = self.by_term.entry(term).or_default();
+                let offer = self.by_term.get_or_default(term);
                 offer.snapshot = offer.snapshot.max(done.then_some(index));
                 self.has_other_reason = true;
             }

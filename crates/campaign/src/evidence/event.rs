@@ -4,8 +4,8 @@ use super::conflicts::Conflicts;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_record::record::{Members, MessageFacts, Note, ProgramNote, ReadKind, Record, Refusal, Role};
 use sim_core::record::MarkKind;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{MessageId, ProcessId, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 macro_rules! events {
@@ -81,7 +81,7 @@ struct NodeState {
     /// other messages before it handles that one.
     unchecked: Option<RangeInclusive<u64>>,
     /// The lease reads that have no answer yet.
-    lease_reads: BTreeSet<u64>,
+    lease_reads: SmallSet<u64>,
 }
 
 /// Finds the events in the records of a run.
@@ -89,9 +89,9 @@ pub(super) struct EventFinder {
     /// The terms and logs before the next record.
     cluster: ClusterState,
     conflicts: Conflicts,
-    nodes: BTreeMap<ProcessId, NodeState>,
+    nodes: SmallMap<ProcessId, NodeState>,
     /// The highest index that any node has appended, for each term that had a candidate.
-    last_indexes: BTreeMap<u64, u64>,
+    last_indexes: SmallMap<u64, u64>,
     /// The first configuration with voters. Some Rafts have it in their logs.
     initial_members: Option<Members>,
     has_config_changed: bool,
@@ -105,8 +105,8 @@ impl EventFinder {
         Self {
             cluster,
             conflicts: Conflicts::default(),
-            nodes: BTreeMap::new(),
-            last_indexes: BTreeMap::new(),
+            nodes: SmallMap::new(),
+            last_indexes: SmallMap::new(),
             initial_members: None,
             has_config_changed: false,
             is_campaign_forced: false,
@@ -134,7 +134,7 @@ impl EventFinder {
         if let Record::Delivered { id, facts: MessageFacts::AppendEntriesAccepted { term, .. } } = record {
             return self.events_of_acknowledgement(id, *term);
         }
-        let node = self.nodes.entry(process).or_default();
+        let node = self.nodes.get_or_default(process);
 
         let event = match record {
             Record::Noted { note, .. } => return self.events_of_note(process, note),
@@ -168,7 +168,7 @@ impl EventFinder {
 
     fn events_of_acknowledgement(&mut self, id: &MessageId, term: u64) -> Vec<Event> {
         let is_old = self.term_of(id.from).max(self.term_of(id.to)) > term;
-        let node = self.nodes.entry(id.to).or_default();
+        let node = self.nodes.get_or_default(id.to);
 
         let is_of_non_voter = node.is_voter.is_some() && !node.members.is_voter(id.from);
         those([
@@ -180,12 +180,12 @@ impl EventFinder {
     }
 
     fn events_of_note(&mut self, process: ProcessId, note: &Note) -> Vec<Event> {
-        let node = self.nodes.entry(process).or_default();
+        let node = self.nodes.get_or_default(process);
         match note {
             Note::Role { role, term } => {
                 if matches!(role, Role::Candidate | Role::Leader) {
                     node.own_term = *term;
-                    self.last_indexes.entry(*term).or_default();
+                    self.last_indexes.get_or_default(*term);
                 }
                 let was_leader = core::mem::replace(&mut node.is_leader, *role == Role::Leader);
                 let campaigns = matches!(role, Role::Candidate | Role::PreCandidate);

@@ -12,7 +12,7 @@ pub use series::{Next, Series, Unwanted, complete};
 use core::convert::Infallible;
 use seaworthy_node::watchdog;
 use seaworthy_runner::Watcher;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError, mpsc};
 
 /// Whether to continue.
@@ -70,7 +70,7 @@ where
         }
         drop(sender);
 
-        let mut waiting = BTreeMap::new();
+        let mut waiting = SmallMap::new();
         let mut due = 0;
         for (index, result) in receiver {
             waiting.insert(index, result);

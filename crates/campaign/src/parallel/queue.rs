@@ -9,7 +9,7 @@
 
 use super::series::{Next, Series, Unwanted};
 use sim_core::PanicReport;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
 /// Each thread may begin this many series beyond the last result that was taken, so that few results wait.
@@ -28,7 +28,7 @@ pub struct Queue<'a, S: Series> {
     end: u64,
     /// The number of results that the caller has taken.
     taken: u64,
-    open: BTreeMap<u64, Open<S>>,
+    open: SmallMap<u64, Open<S>>,
 }
 
 /// A series that has begun and not ended.
@@ -99,7 +99,7 @@ impl<'a, S: Series> Queue<'a, S> {
     /// Prepares the series below `count` for this many threads.
     pub const fn new(series: &'a S, count: u64, threads: usize) -> Self {
         let ahead_max = AHEAD_PER_THREAD * threads as u64;
-        Self { series, ahead_max, next: 0, end: count, taken: 0, open: BTreeMap::new() }
+        Self { series, ahead_max, next: 0, end: count, taken: 0, open: SmallMap::new() }
     }
 
     /// Returns whether no further task will come.
@@ -134,7 +134,7 @@ impl<'a, S: Series> Queue<'a, S> {
     pub fn add(&mut self, Report { index, news }: Report<S>) -> Option<(u64, Ending<S>)> {
         match news {
             News::Next(state, piece) => {
-                self.open.entry(index).or_insert_with(Open::new).set_next(state, piece);
+                self.open.get_or_insert_with(index, Open::new).set_next(state, piece);
             }
             News::Forecast(state, pieces) => self.open.get_mut(&index)?.set_forecast(state, pieces),
             News::Made(piece, made) => self.open.get_mut(&index)?.set_made(&piece, made),

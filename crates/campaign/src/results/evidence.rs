@@ -1,6 +1,7 @@
 //! What led up to the violation of a failed run.
 
 use serde::{Deserialize, Serialize};
+use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;
 
 /// A kind of evidence. Each is a key of an `[[accept]]` entry.
@@ -30,4 +31,4 @@ pub enum EvidenceKind {
 }
 
 /// The names of each kind, with the milliseconds from their last occurrence to the violation, rounded up.
-pub type Evidence = BTreeMap<EvidenceKind, BTreeMap<String, u64>>;
+pub type Evidence = SmallMap<EvidenceKind, BTreeMap<String, u64>>;

@@ -31,7 +31,8 @@ use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallSet;
 use std::collections::BTreeMap;
 
 /// The usual number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those
@@ -208,7 +209,7 @@ fn other_fields(one: Option<&Scenario>, other: Option<&Scenario>) -> Vec<String>
     };
     let one = fields(one);
     let other = fields(other);
-    let names = set_of(one.keys().chain(other.keys()));
+    let names = SmallSet::from_iter(one.keys().chain(other.keys()));
     let differing = names.into_iter().filter(|name| one.get(*name) != other.get(*name));
     differing.map(|name| format!("`{name}`")).collect()
 }

@@ -17,8 +17,8 @@ use seaworthy_runner::build::abilities;
 use seaworthy_scenario::{
     CrashAt, DeliverOne, End, Expect, KillAt, OperationRef, Scenario, Seed, Sleep, Step,
 };
+use sim_core::small_map::SmallSet;
 use sim_core::{RandomStream, Span};
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// The usual number of runs in a search near a capsule. More runs would find a rarer recurrence, but a search
@@ -67,7 +67,7 @@ pub struct NearbySearch {
     /// The number of runs that fail in another way.
     pub other_failures: u64,
     /// What those runs violate.
-    pub other_properties: BTreeSet<Property>,
+    pub other_properties: SmallSet<Property>,
     /// The number of runs that are [undecided](Nearby::Undecided).
     pub undecided: u64,
     /// The other failures that fail the check: all but those that need an injected bug, or are accepted.

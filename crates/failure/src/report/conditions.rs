@@ -11,7 +11,7 @@ use seaworthy_record::violation::node_list;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::Scenario;
 use serde_json::{Value, json};
-use sim_core::order::map_of;
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, VirtualTime};
 
 /// The version of a server whose configuration names none.
@@ -61,7 +61,7 @@ impl<'a> Conditions<'a> {
     #[must_use]
     pub fn json(&self) -> Value {
         let declaration = self.node.declaration();
-        let settings = map_of(self.settings().into_iter().map(|it| (it.name, it.value)));
+        let settings = SmallMap::from_iter(self.settings().into_iter().map(|it| (it.name, it.value)));
         let step = |(at, text): &(VirtualTime, String)| json!({ "at_ns": at, "text": text });
         let mut conditions = json!({
             "name": declaration.name(),

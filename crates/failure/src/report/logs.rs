@@ -7,7 +7,7 @@ use seaworthy_record::text::{escaped, time};
 use seaworthy_record::violation::Hindrance;
 use seaworthy_view::Kept;
 use sim_core::ProcessId;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::path::{Path, PathBuf};
 
 /// How many of its last lines are shown for a node that has not ended the run.
@@ -67,10 +67,10 @@ pub fn logs_of(capsule: &Path) -> PathBuf {
 ///
 /// If the directory or a file cannot be written.
 pub fn write_logs(folder: &Path, nodes: u16, kept: &Kept) -> Result<bool, KeepError> {
-    let mut logs: BTreeMap<ProcessId, String> = BTreeMap::new();
+    let mut logs: SmallMap<ProcessId, String> = SmallMap::new();
     for (at, process, line) in kept.records().printed() {
         let line = escaped(&line.replace('\t', "  "));
-        *logs.entry(process).or_default() += &format!("{}  {line}\n", time(at.nanos()));
+        *logs.get_or_default(process) += &format!("{}  {line}\n", time(at.nanos()));
     }
 
     for (process, text) in &logs {

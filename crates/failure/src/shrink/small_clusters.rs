@@ -8,6 +8,7 @@ use super::simplify::{members, nodes};
 use seaworthy_runner::Limits;
 use seaworthy_scenario::{Core, End, InitialEntry, InitialSnapshot, InitialState, NodeKey, Quorum, Seed};
 use sim_core::RandomStream;
+use sim_core::order::{map_of, retain_values};
 
 /// The most clusters. Those that are not shorter are not run. They cost no budget, so the loop needs its own
 /// bound.
@@ -66,8 +67,8 @@ fn drawn(plan: &Plan, draws: &mut RandomStream) -> Plan {
         let has_snapshots = draws.one_in(3);
         let held = |node| (NodeKey(node), beginning(has_snapshots, draws));
         plan.header.past = None;
-        plan.header.initial = (0..plan.header.nodes).map(held).collect();
-        plan.header.initial.retain(|_, state| *state != InitialState::default());
+        plan.header.initial = map_of((0..plan.header.nodes).map(held));
+        retain_values(&mut plan.header.initial, &|state| *state != InitialState::default());
     }
 
     if let End::Live(live) = &mut plan.header.end

@@ -3,6 +3,7 @@
 use super::{FaultKind, OF_QUORUM_ENDING, of_drill, of_reaction, of_step, of_trigger};
 use crate::walk::{retain_drills, retain_steps};
 use seaworthy_scenario::{Core, End, NetworkOptions, Reaction, Scenario, Step, Trigger};
+use sim_core::order::retain_values;
 use sim_core::{Bandwidth, Latency, Span};
 
 /// A healthy link carries this many messages in a row within the shortest election timeout: 10ms each at the
@@ -119,7 +120,7 @@ fn speed_up_disks(scenario: &mut Scenario) {
 
 fn remove_capacities(scenario: &mut Scenario) {
     scenario.storage.capacity = None;
-    scenario.storage.nodes.retain(|_, disk| {
+    retain_values(&mut scenario.storage.nodes, &|disk| {
         disk.capacity = None;
         !disk.is_empty()
     });

@@ -8,6 +8,7 @@ use seaworthy_scenario::{
     Drift, Drill, NodeKey, Periodic, Pin, RaftChange, RaftOptions, RestartWith, Scenario, Step,
 };
 use sim_core::Span;
+use sim_core::order::retain_values;
 
 /// An offset that leaves `provoke` room to set a clock back.
 const CLOCK_OFFSET: Span = Span::from_secs(86_400);
@@ -158,7 +159,7 @@ fn adjust_node_options(scenario: &mut Scenario, drawn: &RaftOptions, change: &Op
     for own in node_options.values_mut() {
         adjust(own);
     }
-    node_options.retain(|_, own| *own != RaftChange::default());
+    retain_values(node_options, &|own| *own != RaftChange::default());
 
     for_each_step(steps, |step| {
         if let Step::RestartWith(RestartWith { raft: Some(own), .. }) = step {

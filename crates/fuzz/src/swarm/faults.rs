@@ -8,10 +8,10 @@ use seaworthy_scenario::{
     Crash, CrashAt, CrashPoint, DiskOptions, Isolate, LinkRule, Nodes, OperationRef, Propose, Scenario, Step,
     StorageOptions, Target,
 };
+use sim_core::small_map::SmallSet;
 use sim_core::{
     Fault, FaultMix, FaultPlan, InFlight, ProcessId, RandomStream, Ratio, Settings, Span, VirtualTime,
 };
-use std::collections::BTreeSet;
 
 /// Adds a random fault plan of the simulator.
 pub(crate) fn plan(
@@ -63,7 +63,7 @@ pub(crate) fn plan(
     };
 
     let plan = FaultPlan::draw(&mix, scenario.nodes, &usual(scenario), scenario.seed.0, 0);
-    let mut odd_modes = BTreeSet::new();
+    let mut odd_modes = SmallSet::new();
     // Drop faults beyond the horizon: the end of the scenario heals everything.
     for planned in plan.faults.into_iter().filter(|planned| planned.at <= end) {
         let fault = own(planned.fault, scenario, &mut odd_modes);
@@ -96,7 +96,7 @@ fn usual(scenario: &Scenario) -> Settings {
 /// For links and disks, default settings in a fault always mean "restore". Crash modes are drawn from all
 /// modes, so `odd_modes` remembers which disks have a drawn one: the next such fault for that disk restores
 /// it.
-fn own(fault: Fault, scenario: &Scenario, odd_modes: &mut BTreeSet<ProcessId>) -> Fault {
+fn own(fault: Fault, scenario: &Scenario, odd_modes: &mut SmallSet<ProcessId>) -> Fault {
     let usual = usual(scenario);
 
     match fault {

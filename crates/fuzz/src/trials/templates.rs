@@ -7,6 +7,7 @@
 //! The result depends only on the set of lines. Templates can be passed in again as lines.
 
 use sim_core::order::{set_of, sort_by_key};
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::collections::{BTreeMap, BTreeSet};
 
 const WILDCARD: &str = "*";
@@ -85,7 +86,7 @@ fn next_templates<'a>(lines: &BTreeSet<Line<'a>>) -> Option<Vec<Line<'a>>> {
     }));
 
     for wildcards in 1..=sample.len() / VALUES_MIN {
-        let mut candidates: BTreeMap<Line<'a>, BTreeMap<usize, BTreeSet<&str>>> = BTreeMap::new();
+        let mut candidates: SmallMap<Line<'a>, SmallMap<usize, SmallSet<&str>>> = SmallMap::new();
         for (line, positions) in sample.iter().zip(&rarest_first) {
             let Some(positions) = positions.get(..wildcards) else { continue };
             let mut template = (*line).clone();
@@ -93,9 +94,9 @@ fn next_templates<'a>(lines: &BTreeSet<Line<'a>>) -> Option<Vec<Line<'a>>> {
                 template[*position] = WILDCARD;
             }
 
-            let values = candidates.entry(template).or_default();
+            let values = candidates.get_or_default(template);
             for position in positions {
-                values.entry(*position).or_default().insert(line[*position]);
+                values.get_or_default(*position).insert(line[*position]);
             }
         }
 

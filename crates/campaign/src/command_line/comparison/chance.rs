@@ -4,6 +4,8 @@
 //! run is then as likely to get better as worse, and by as much. Both tests rest on that, and on independent
 //! runs. The limits follow from these assumptions, and were not fitted to measurements.
 
+use sim_core::order::sort_by_key;
+
 /// A sum with random signs reaches this many standard deviations with a probability below `2 exp(-8)`, or 1
 /// in 1,490 (Hoeffding's inequality).
 const DEVIATIONS: u128 = 4;
@@ -29,7 +31,7 @@ pub(super) enum Trend {
 /// change counts by its rank, so that a few long runs do not drown the others.
 pub(super) fn trend(mut changes: Vec<i128>) -> Option<Trend> {
     changes.retain(|change| *change != 0);
-    changes.sort_unstable_by_key(|change| change.unsigned_abs());
+    sort_by_key(&mut changes, |change| change.unsigned_abs());
 
     let mut smaller = 0;
     let mut sum: i128 = 0;

@@ -14,7 +14,7 @@ use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
 use serde::Serialize;
 use sim_core::order::map_of;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// How a campaign differs from its baseline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -128,16 +128,16 @@ fn figures(results: &CampaignResults) -> impl Iterator<Item = &RunFigures> {
 }
 
 fn changed_failures(results: &CampaignResults, baseline: &CampaignResults) -> Vec<ChangedFailure> {
-    let mut kinds: BTreeMap<&Option<Signature>, ChangedFailure> = BTreeMap::new();
+    let mut kinds: SmallMap<&Option<Signature>, ChangedFailure> = SmallMap::new();
     for failed in
         results.failed_without_trials().filter(|failed| lacks(baseline, failed, |old| is_alike(old, failed)))
     {
-        kinds.entry(&failed.signature).or_default().only_now.push(failed.seed);
+        kinds.get_or_default(&failed.signature).only_now.push(failed.seed);
     }
     for failed in
         baseline.failed_without_trials().filter(|failed| lacks(results, failed, |new| is_alike(failed, new)))
     {
-        kinds.entry(&failed.signature).or_default().only_before.push(failed.seed);
+        kinds.get_or_default(&failed.signature).only_before.push(failed.seed);
     }
 
     for (signature, kind) in &mut kinds {

@@ -30,7 +30,7 @@ use serde::de::value::{MapAccessDeserializer, StrDeserializer};
 use serde::de::{DeserializeSeed, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::json;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// Reads a tally of any version.
 pub(super) fn tally<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Tally, D::Error> {
@@ -101,15 +101,15 @@ struct OlderFields {
 #[serde(default, deny_unknown_fields)]
 struct OlderWarnings {
     with_waiver: Option<Runs>,
-    causes: BTreeMap<Cause, u64>,
-    waived: BTreeMap<Property, u64>,
+    causes: SmallMap<Cause, u64>,
+    waived: SmallMap<Property, u64>,
     with_breach: Option<Runs>,
-    broken: BTreeMap<Property, u64>,
+    broken: SmallMap<Property, u64>,
     /// Includes the runs of `lost_write`.
     lost_entry: Option<Runs>,
     lost_write: Option<Runs>,
     node_stayed_down: Option<Runs>,
-    notes: BTreeMap<RuleId, u64>,
+    notes: SmallMap<RuleId, u64>,
 }
 
 /// A number of runs, and an example.

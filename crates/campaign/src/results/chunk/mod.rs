@@ -12,7 +12,7 @@ use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// A run that has failed, or has no verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ pub struct FailedRun {
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub fails_without_bug: bool,
     /// What led up to its first violation. Empty if it needs the injected bug, and in older results.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "Evidence::is_empty")]
     pub evidence: Evidence,
     /// For a server: its faults, operations, settings and size. Older results lack them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]

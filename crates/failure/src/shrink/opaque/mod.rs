@@ -23,8 +23,8 @@ use seaworthy_outcome::Outcome;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{Journal, Sleep, Step};
 use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span};
-use std::collections::BTreeMap;
 
 /// The number of rounds in a row that remove nothing, after which the search ends. One round is not enough,
 /// because a candidate can pass by luck.
@@ -182,9 +182,9 @@ impl Search<'_> {
 
     /// Removes all steps of one kind at once, the most frequent first.
     fn remove_kinds(&mut self) {
-        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        let mut counts: SmallMap<String, usize> = SmallMap::new();
         for event in self.plan.events.iter().filter(|event| event.is_action()) {
-            *counts.entry(kind_of(&event.step)).or_default() += 1;
+            *counts.get_or_default(kind_of(&event.step)) += 1;
         }
         let mut kinds = Vec::from_iter(counts);
         sort_by_key(&mut kinds, |(_, count)| Reverse(*count));

@@ -8,8 +8,8 @@ use crate::shrink::reducer::Reducer;
 use seaworthy_record::record::{MessageFacts, Note, ProgramNote, Record, StallKind};
 use seaworthy_scenario::{Scenario, Sleep, StallThread, Step, Target};
 use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallMap;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp};
-use std::collections::BTreeMap;
 
 /// The most sites that are tried for one crash, and for all. Each site costs at least one run, so the limits
 /// keep the drags nearest to a crash, and leave budget for removing steps.
@@ -27,7 +27,7 @@ const BURST: u32 = 30;
 #[derive(Default)]
 struct Suspects {
     /// By node: the last drag of each site since its start, oldest first.
-    recent: BTreeMap<ProcessId, Vec<RecordedStall>>,
+    recent: SmallMap<ProcessId, Vec<RecordedStall>>,
     /// The node of each crash, and its last drags, newest first.
     crashes: Vec<(ProcessId, Vec<RecordedStall>)>,
 }
@@ -46,7 +46,7 @@ impl Observer<MessageFacts, Note> for Suspects {
             Record::Noted { process, note: Note::Program(note) } => {
                 let ProgramNote::Stalled(stall) = &**note else { return };
                 if stall.kind == StallKind::Drag {
-                    let drags = self.recent.entry(*process).or_default();
+                    let drags = self.recent.get_or_default(*process);
                     drags.retain(|other| other.stall.site != stall.site);
                     drags.push(RecordedStall { stamp, node: process.0, stall: stall.clone() });
                 }

@@ -4,6 +4,7 @@ use super::script::Item;
 use seaworthy_record::record::{Action, Effect, Hash64, MessageFacts, Note, Outcome, Record};
 use seaworthy_scenario::Operation;
 use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallMap;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
 
@@ -23,14 +24,14 @@ struct Life {
 #[derive(Default)]
 pub(super) struct CallLog {
     /// The applied entries by their index.
-    entries: BTreeMap<u64, Item>,
+    entries: SmallMap<u64, Item>,
     /// The answered queries, each with the highest applied index at that time.
     queries: Vec<(u64, Item)>,
-    lives: BTreeMap<ProcessId, Life>,
+    lives: SmallMap<ProcessId, Life>,
     /// The calls that have neither taken effect nor returned an answer. The one that panics is among them.
-    pending: BTreeMap<u64, Item>,
+    pending: SmallMap<u64, Item>,
     /// The open call of each client.
-    open: BTreeMap<u64, u64>,
+    open: SmallMap<u64, u64>,
     /// The call behind each command.
     submitted: BTreeMap<Hash64, u64>,
 }
@@ -68,16 +69,16 @@ impl Observer<MessageFacts, Note> for CallLog {
             }
 
             Note::Apply { index, command, effect, .. } => {
-                self.lives.entry(*process).or_default().applied = *index;
+                self.lives.get_or_default(*process).applied = *index;
                 self.add_entry(*index, *command, *effect);
             }
             Note::Installed(snapshot) => {
-                let life = self.lives.entry(*process).or_default();
+                let life = self.lives.get_or_default(*process);
                 life.items.extend([(life.applied, Item::Lag), (snapshot.index, Item::Install)]);
                 life.applied = snapshot.index;
             }
             Note::Recovered { snapshot, .. } => {
-                let life = self.lives.entry(*process).or_default();
+                let life = self.lives.get_or_default(*process);
                 life.applied = snapshot.as_ref().map_or(0, |snapshot| snapshot.index);
                 life.items.retain(|(index, _)| *index < life.applied);
                 life.items.extend(snapshot.is_some().then_some((life.applied, Item::Restart)));
@@ -94,10 +95,12 @@ impl CallLog {
             && let Some(call) = id.and_then(|id| self.pending.remove(&id))
         {
             // After a recovery from a backup, an index gets another entry.
-            self.entries.split_off(&index);
+            while self.entries.last_key_value().is_some_and(|(last, _)| *last >= index) {
+                self.entries.pop_last();
+            }
             self.entries.insert(index, call);
         }
-        self.entries.entry(index).or_insert_with(|| id.map_or(Item::OtherEntry, Item::Retry));
+        self.entries.get_or_insert_with(index, || id.map_or(Item::OtherEntry, Item::Retry));
     }
 
     /// Returns the scripts to try for a failure of this node, the likeliest first.

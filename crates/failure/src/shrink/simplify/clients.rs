@@ -14,8 +14,8 @@ use seaworthy_scenario::{
     Scenario, Step, Target,
 };
 use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallMap;
 use sim_core::{Interest, MessageId, Observer, ProcessId, RecordKind, Span, Stamp};
-use std::collections::BTreeMap;
 
 /// The node that a call of a named client goes to.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,7 +30,7 @@ struct ClientLog {
     calls: Vec<(Stamp, ProcessId, record::Call)>,
     /// Requests that nodes received: the message, whether it is a read outside the log, and the kind of read.
     asked: Vec<(Stamp, MessageId, bool, record::ReadKind)>,
-    now: BTreeMap<ProcessId, record::ReadKind>,
+    now: SmallMap<ProcessId, record::ReadKind>,
 }
 
 impl Observer<MessageFacts, Note> for ClientLog {

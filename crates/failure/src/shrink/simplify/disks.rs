@@ -12,9 +12,10 @@ use seaworthy_record::record::{Hash64, MessageFacts, Note, Record};
 use seaworthy_runner::Limits;
 use seaworthy_runner::build::disks;
 use seaworthy_scenario::{InitialEntry, InitialMembers, InitialSnapshot, InitialState, NodeKey, Scenario};
-use sim_core::order::map_of;
+use sim_core::order::retain_values;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{Interest, Observer, ProcessId, Span, Stamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The state of the cluster before a record.
 struct ClusterBefore {
@@ -200,7 +201,7 @@ fn at(key: NodeKey, change: fn(&mut InitialState)) -> impl FnOnce(&mut States) {
 fn attempt(reducer: &mut Reducer, plan: &mut Plan, change: impl FnOnce(&mut States)) -> bool {
     let mut candidate = plan.clone();
     change(&mut candidate.header.initial);
-    candidate.header.initial.retain(|_, state| *state != InitialState::default());
+    retain_values(&mut candidate.header.initial, &|state| *state != InitialState::default());
     if candidate == *plan {
         return false;
     }
@@ -246,11 +247,11 @@ fn without_commands(states: &mut States) {
 
 /// Renumbers the terms from 1.
 fn low_terms(states: &mut States) {
-    let mut terms = BTreeSet::new();
+    let mut terms = SmallSet::new();
     each_term(states, |term| {
         terms.insert(*term);
     });
-    let ranks = map_of(terms.into_iter().filter(|term| *term > 0).zip(1..));
+    let ranks = SmallMap::from_iter(terms.into_iter().filter(|term| *term > 0).zip(1..));
     each_term(states, |term| *term = ranks.get(term).copied().unwrap_or(0));
 }
 

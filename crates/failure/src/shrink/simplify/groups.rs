@@ -6,7 +6,7 @@ use crate::shrink::reducer::Reducer;
 use core::cmp::Reverse;
 use seaworthy_scenario::Step;
 use sim_core::order::sort_by_key;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// Names the group that a step belongs to.
 type GroupOf = fn(&Step) -> Option<String>;
@@ -39,9 +39,9 @@ fn receiver(step: &Step) -> Option<String> {
 pub(crate) fn fewer(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     let before = plan.events.len();
     for group_of in GROUPINGS {
-        let mut groups: BTreeMap<String, usize> = BTreeMap::new();
+        let mut groups: SmallMap<String, usize> = SmallMap::new();
         for name in plan.events.iter().filter_map(|event| group_of(&event.step)) {
-            *groups.entry(name).or_default() += 1;
+            *groups.get_or_default(name) += 1;
         }
         let mut groups: Vec<(String, usize)> = groups.into_iter().collect();
         sort_by_key(&mut groups, |(_, count)| Reverse(*count));

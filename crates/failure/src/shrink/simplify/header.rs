@@ -10,6 +10,7 @@ use seaworthy_scenario::{
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use sim_core::order::retain_values;
 use sim_core::{Latency, RandomStream, Span};
 
 /// Simplifies a scenario. It may already be that simple.
@@ -80,7 +81,7 @@ const fn without_sustained_load(file: &mut Scenario) {
 
 /// Resets the disks of single nodes, except their journals.
 fn reset_disks(file: &mut Scenario) {
-    file.storage.nodes.retain(|_, disk| disk.journal.is_some());
+    retain_values(&mut file.storage.nodes, &|disk| disk.journal.is_some());
     for disk in file.storage.nodes.values_mut() {
         *disk = DiskOptions { journal: disk.journal, ..DiskOptions::default() };
     }

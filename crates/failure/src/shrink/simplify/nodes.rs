@@ -3,6 +3,7 @@
 use crate::shrink::plan::{Form, Plan, TimedStep};
 use crate::shrink::reducer::Reducer;
 use seaworthy_scenario::{NodeKey, Pin, Scenario, Step, Target};
+use sim_core::order::map_of;
 use std::collections::BTreeMap;
 
 /// Removes every node that the failure does not need.
@@ -129,7 +130,7 @@ fn header_without(header: &Scenario, gone: u16) -> Scenario {
 
 fn move_keys<V: Clone>(map: &mut BTreeMap<NodeKey, V>, gone: u16) {
     let kept = map.iter().filter_map(|(key, value)| Some((NodeKey(moved(key.0, gone)?), value.clone())));
-    *map = kept.collect();
+    *map = map_of(kept);
 }
 
 fn step_without(step: &Step, gone: u16) -> Option<Step> {

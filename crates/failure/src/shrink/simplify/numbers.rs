@@ -5,6 +5,7 @@
 use crate::shrink::plan::Plan;
 use crate::shrink::reducer::Reducer;
 use seaworthy_scenario::{Past, Sleep, Step};
+use sim_core::order::retain_values;
 use sim_core::{Latency, Span};
 
 /// A number in a plan.
@@ -58,7 +59,7 @@ fn end_at(past: &mut Past, index: u64) {
     for behind in past.behind.values_mut() {
         *behind = behind.saturating_sub(removed);
     }
-    past.behind.retain(|_, behind| *behind > 0);
+    retain_values(&mut past.behind, &|behind| *behind > 0);
 }
 
 /// Lowers the counts and sizes in steps.

@@ -1,6 +1,7 @@
 //! Recognizes the records of a run near which the order of events matters most.
 
 use seaworthy_record::record::{MessageFacts, Note, Record, Role};
+use sim_core::small_map::SmallMap;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
 
 /// The most records of one kind that are remembered. The limit bounds memory, and gives up the later moments
@@ -38,7 +39,7 @@ impl Danger {
 
 /// The dangerous records of a run by kind, each with its node.
 #[derive(Default)]
-pub(super) struct Dangers(pub(super) std::collections::BTreeMap<Danger, Vec<(Stamp, ProcessId)>>);
+pub(super) struct Dangers(pub(super) SmallMap<Danger, Vec<(Stamp, ProcessId)>>);
 
 impl Observer<MessageFacts, Note> for Dangers {
     fn interest(&self) -> Interest {
@@ -63,7 +64,7 @@ impl Observer<MessageFacts, Note> for Dangers {
             _ => return,
         };
 
-        let sightings = self.0.entry(danger).or_default();
+        let sightings = self.0.get_or_default(danger);
         if sightings.len() < SIGHTINGS_MAX {
             sightings.push((stamp, node));
         }

@@ -9,6 +9,7 @@ use crate::servers::victims::Victims;
 use crate::stream_for;
 use crate::trials::script::LONG_ABSENCE_CALLS;
 use seaworthy_scenario::{Call, Operation, Scenario, Seed, Step};
+use sim_core::order::sort_by_key;
 
 /// The number of seeds to choose from. With four settings, a few hundred seeds contain few that combine all
 /// wanted values with a cheap workload.
@@ -39,7 +40,7 @@ pub(super) fn seed_of_round(round: u64, context: &TrialContext<'_>) -> Seed {
     };
     let seeds = core::iter::repeat_with(|| stream.bits()).take(SEEDS);
     let mut candidates = Vec::from_iter(seeds.map(|seed| (other_values(seed), seed)));
-    candidates.sort_by_key(|(others, _)| *others);
+    sort_by_key(&mut candidates, |(others, _)| *others);
 
     let flaws = |(others, seed): &&(usize, u64)| {
         let scenario = (context.draw)(*seed);

@@ -8,6 +8,7 @@ use super::{Place, Trial, templates};
 use seaworthy_outcome::add_counts;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
+use sim_core::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most injection points of each kind. Random names would otherwise fill the memory.
@@ -119,7 +120,7 @@ impl InjectionPoints {
         let mut counts = self.counts();
         let has_new_line = later.has_line_outside(self);
         for (name, point) in &later.all {
-            let count = counts.entry(point.kind).or_default();
+            let count = counts.get_or_default(point.kind);
             if let Some(known) = self.all.get_mut(name) {
                 known.merge(point);
             } else if *count < POINTS_MAX {
@@ -179,10 +180,10 @@ impl InjectionPoints {
     }
 
     /// Returns the number of injection points of each kind.
-    pub(super) fn counts(&self) -> BTreeMap<Kind, usize> {
-        let mut counts = BTreeMap::new();
+    pub(super) fn counts(&self) -> SmallMap<Kind, usize> {
+        let mut counts = SmallMap::new();
         for point in self.all.values() {
-            *counts.entry(point.kind).or_default() += 1;
+            *counts.get_or_default(point.kind) += 1;
         }
         counts
     }

@@ -4,7 +4,7 @@ use super::{Sighting, add, is_default};
 use crate::trials::overlaps::Work;
 use seaworthy_node::ServerOffer;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use sim_core::small_map::{SmallMap, SmallSet};
 
 /// The most parents that are kept for a piece. Each has other settings, and other nodes in each role.
 const PARENTS_MAX: usize = 3;
@@ -12,7 +12,7 @@ const PARENTS_MAX: usize = 3;
 /// The pieces of work of a server. Those of several runs or chunks can be merged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(in crate::trials) struct Pieces(BTreeMap<Work, Piece>);
+pub(in crate::trials) struct Pieces(SmallMap<Work, Piece>);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -23,10 +23,10 @@ struct Piece {
     parents: Vec<Vec<Sighting>>,
     /// The number of overlaps that were planned, by the work that runs meanwhile.
     #[serde(skip_serializing_if = "is_default")]
-    tries: BTreeMap<Work, u64>,
+    tries: SmallMap<Work, u64>,
     /// The work of those that were made. The others did not fit their scenario or the scope.
     #[serde(skip_serializing_if = "is_default")]
-    made: BTreeSet<Work>,
+    made: SmallSet<Work>,
 }
 
 impl Pieces {
@@ -42,9 +42,9 @@ impl Pieces {
                 self.add_parent(work, places.clone());
             }
 
-            let piece = self.0.entry(work.clone()).or_default();
+            let piece = self.0.get_or_default(work.clone());
             for (other, count) in &later.tries {
-                add(piece.tries.entry(other.clone()).or_default(), *count);
+                add(piece.tries.get_or_default(other.clone()), *count);
             }
             piece.made.extend(later.made.iter().cloned());
         }
@@ -52,7 +52,7 @@ impl Pieces {
 
     /// Adds the places at which one discovery run has shown a piece.
     pub(in crate::trials) fn add_parent(&mut self, work: &Work, places: Vec<Sighting>) {
-        let parents = &mut self.0.entry(work.clone()).or_default().parents;
+        let parents = &mut self.0.get_or_default(work.clone()).parents;
         if !places.is_empty() {
             parents.push(places);
         }
@@ -63,8 +63,8 @@ impl Pieces {
 
     /// Counts a planned overlap.
     pub(in crate::trials) fn count(&mut self, held: Work, other: &Work, is_made: bool) {
-        let piece = self.0.entry(held).or_default();
-        add(piece.tries.entry(other.clone()).or_default(), 1);
+        let piece = self.0.get_or_default(held);
+        add(piece.tries.get_or_default(other.clone()), 1);
         if is_made {
             piece.made.insert(other.clone());
         }

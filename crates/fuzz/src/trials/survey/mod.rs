@@ -16,6 +16,7 @@ use seaworthy_outcome::Outcome;
 use seaworthy_record::record::{FileOperation, ProgramNote, Record};
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{FileSite, Scenario, Seed, SiteAction, Sleep, Step};
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, Stamp};
 use std::collections::BTreeMap;
 
@@ -98,7 +99,7 @@ pub(super) fn survey(
 pub(super) fn join_random_names(points: &mut InjectionPoints, known: &InjectionPoints) {
     points.join_lines(known);
 
-    let mut joined_paths = BTreeMap::new();
+    let mut joined_paths = SmallMap::new();
     for name in points.names_of(&[Kind::Site]) {
         let Some((action, rest)) = name.split_once(" of ") else { continue };
         let (path, at) = rest.split_at(rest.rfind(" at ").unwrap_or(rest.len()));
