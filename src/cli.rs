@@ -1,6 +1,7 @@
 //! Starts the command line, and gives it the files of this package.
 
 use seaworthy_cli::{Bundle, Edition, Files, Go, run};
+use sim_core::small_map::SmallSet;
 use std::process::ExitCode;
 
 /// Lists files of `templates/` with their texts.
@@ -59,7 +60,7 @@ static BUNDLE: Bundle = include!(concat!(env!("OUT_DIR"), "/bundle.rs"));
 /// If two implementations have the same name.
 #[must_use]
 pub fn main(implementations: impl IntoIterator<Item = seaworthy_node::Implementation>) -> ExitCode {
-    let mut names = std::collections::BTreeSet::new();
+    let mut names = SmallSet::new();
     for implementation in implementations {
         let name = implementation.declaration().name();
         assert!(names.insert(name.to_string()), "two implementations are named `{name}`");

@@ -2,6 +2,7 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
+use sim_core::order::sort_by_key;
 use sim_core::{
     Fault, InFlight, Latency, LinkQuality, Observer, Process, ProcessId, Ratio, Simulation, Span, VirtualTime,
 };
@@ -107,7 +108,7 @@ pub fn play<P: Process, O: Observer<P::Facts, P::Note>>(
     }
 
     // The sort is stable: faults with equal times stay in the order in which they were drawn.
-    due.sort_by_key(|(at, _)| *at);
+    sort_by_key(&mut due, |(at, _)| *at);
     for (at, fault) in due {
         world.run_until(VirtualTime::ZERO.after(at));
         world.inject(&fault).expect("a plan is about processes that are there");

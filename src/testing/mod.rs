@@ -89,7 +89,7 @@ pub use view::{LogEntry, NodeView, View};
 
 use core::cell::Cell;
 use core::panic::Location;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 use std::sync::Weak;
 
 /// The state of the test that runs on this thread. The harness starts a new thread for each test.
@@ -132,7 +132,7 @@ pub(crate) struct RunningTest {
     failed_cluster: Cell<Option<&'static Location<'static>>>,
 
     /// The subject of each printed warning, and whether it was printed as news.
-    printed_warnings: Cell<BTreeSet<(warnings::Subject, bool)>>,
+    printed_warnings: Cell<SmallSet<(warnings::Subject, bool)>>,
     /// The warnings that wait until the test has passed.
     held_warnings: Cell<Weak<warnings::HeldLines>>,
     /// Whether the test has advised to use `seeds()`.

@@ -26,12 +26,12 @@ use seaworthy_server::BuiltClient;
 use seaworthy_server::config::keys_to_toml;
 use serde_json::Value;
 use sim_core::Span;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 /// The servers that this program has loaded. Loading reads and hashes whole binaries, so tests share it.
-static LOADED: Mutex<BTreeMap<Server, Implementation>> = Mutex::new(BTreeMap::new());
+static LOADED: Mutex<SmallMap<Server, Implementation>> = Mutex::new(SmallMap::new());
 
 /// A Linux program that runs unchanged on each node, with its threads, storage and transport. It needs Linux
 /// on x86-64.

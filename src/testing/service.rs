@@ -8,6 +8,7 @@ use seaworthy_record::text::{escaped, short};
 use seaworthy_record::violation::Facts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sim_core::order::map_of;
 use std::collections::BTreeMap;
 
 /// The steps of a search, and those that each call adds: a few seconds without optimisation.
@@ -195,7 +196,7 @@ fn search<S: ServiceModel>(calls: &[ServiceCall]) -> Result<Option<Facts>, Strin
     let mut states = States {
         calls: calls.iter().map(TypedCall::read).collect::<Result<_, _>>()?,
         all: vec![S::default()],
-        numbers: BTreeMap::from([(S::default(), 0)]),
+        numbers: map_of([(S::default(), 0)]),
     };
 
     let budget = BUDGET + BUDGET_PER_CALL * calls.len();

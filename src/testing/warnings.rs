@@ -12,7 +12,7 @@ use seaworthy_record::record::Cause;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::RuleId;
 use seaworthy_scenario::Scenario;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// What tells the warnings of two runs apart, without their nodes and times.
@@ -73,7 +73,7 @@ fn is_of_node(warning: &RunWarning) -> bool {
 }
 
 /// Those of them that a test of this program has shown, each with its node.
-static SHOWN_OF_NODES: Mutex<BTreeSet<(Option<String>, String)>> = Mutex::new(BTreeSet::new());
+static SHOWN_OF_NODES: Mutex<SmallSet<(Option<String>, String)>> = Mutex::new(SmallSet::new());
 
 /// Returns what collects the warnings of the running test.
 fn holder() -> Option<Arc<HeldLines>> {

@@ -5,6 +5,7 @@
 
 use crate::exit::{Exit, Failure};
 use seaworthy_failure::words::shown;
+use sim_core::order::sort;
 use std::borrow::Cow;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -73,7 +74,7 @@ impl Bundle {
 fn read_pages(directory: &Path, prefix: &str) -> io::Result<Vec<Page>> {
     let mut paths =
         fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
-    paths.sort();
+    sort(&mut paths);
 
     let mut pages = Vec::new();
     for path in paths {

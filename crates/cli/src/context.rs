@@ -10,7 +10,7 @@ use seaworthy_process::Program;
 use seaworthy_record::text::escaped;
 use serde_json::{Value, json};
 use sim_core::Span;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
@@ -195,10 +195,10 @@ impl Context {
     }
 
     /// Returns how many processes of `--node-command` and `--previous` were lost so far, by cause.
-    fn lost_processes(&self) -> BTreeMap<String, u64> {
-        let mut all = BTreeMap::new();
+    fn lost_processes(&self) -> SmallMap<String, u64> {
+        let mut all = SmallMap::new();
         for (cause, count) in self.programs().flat_map(|program| program.lost_processes()) {
-            *all.entry(cause).or_default() += count;
+            *all.get_or_default(cause) += count;
         }
         all
     }

@@ -8,8 +8,8 @@ use seaworthy_outcome::ServiceFigures;
 use seaworthy_record::record::{Members, MessageFacts, Note, ProgramNote, Record, Role};
 use seaworthy_runner::CallMeter;
 use seaworthy_scenario::Step;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
-use std::collections::{BTreeMap, BTreeSet};
 
 const START: &str = "score: start";
 const CATCH_UP: &str = "score: catch up";
@@ -80,12 +80,12 @@ pub(super) struct Meter {
     start: VirtualTime,
     end: Option<VirtualTime>,
     committed: u64,
-    up: BTreeSet<ProcessId>,
+    up: SmallSet<ProcessId>,
     leader: Option<ProcessId>,
-    members: BTreeMap<ProcessId, Members>,
-    applied: BTreeMap<ProcessId, u64>,
+    members: SmallMap<ProcessId, Members>,
+    applied: SmallMap<ProcessId, u64>,
     /// The nodes that must catch up: since when, and the commit index at that time.
-    behind: BTreeMap<ProcessId, (VirtualTime, u64)>,
+    behind: SmallMap<ProcessId, (VirtualTime, u64)>,
 }
 
 impl Meter {
@@ -123,7 +123,7 @@ impl Meter {
             }
             CATCH_UP => {
                 for node in &self.up {
-                    self.behind.entry(*node).or_insert((now, self.committed));
+                    self.behind.get_or_insert(*node, (now, self.committed));
                 }
             }
             END => self.end = Some(now),

@@ -2,7 +2,7 @@
 //! are limits.
 
 use crate::wire::excerpt;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 /// The most lines that are shown of events without a failure.
 const ORDINARY_LINES_MAX: usize = 200;
@@ -18,12 +18,12 @@ pub(crate) struct Console {
     print: fn(&str),
     pub(crate) is_muted: bool,
     ordinary_lines: usize,
-    failures: BTreeSet<String>,
+    failures: SmallSet<String>,
 }
 
 impl Console {
     pub(crate) const fn new(print: fn(&str)) -> Self {
-        Self { print, is_muted: false, ordinary_lines: 0, failures: BTreeSet::new() }
+        Self { print, is_muted: false, ordinary_lines: 0, failures: SmallSet::new() }
     }
 
     fn show(&self, text: &str) {

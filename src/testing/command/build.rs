@@ -7,6 +7,7 @@ use super::usual_features::UsualFeatures;
 use crate::testing::environment::variable;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use sim_core::order::sort;
 use std::fs::read_to_string;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -159,7 +160,7 @@ fn features_of_members(
             features.extend(unusual.iter().map(|feature| format!("{name}/{feature}")));
         }
     }
-    features.sort();
+    sort(&mut features);
     features.dedup();
     features
 }

@@ -2,6 +2,7 @@
 //!
 //! The order in a map or a set is no difference. A text in another form than the derived one is one value.
 
+use sim_core::order::map_of;
 use std::collections::{BTreeMap, BTreeSet};
 
 const DIFFERENCES_MAX: usize = 3;
@@ -78,7 +79,7 @@ impl<'a> Compound<'a> {
     }
 
     fn by_key(&self) -> BTreeMap<&'a str, &'a str> {
-        self.items.iter().map(|item| key_and_value(item)).collect()
+        map_of(self.items.iter().map(|item| key_and_value(item)))
     }
 }
 

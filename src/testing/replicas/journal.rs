@@ -12,6 +12,7 @@ use core::fmt::Debug;
 use seaworthy_record::text::short;
 use seaworthy_runner::adapter::AppliedAt;
 use sim_core::ProcessId;
+use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;
 
 /// A replica before an action.
@@ -63,7 +64,7 @@ pub(in crate::testing) struct Journal {
     /// The action that is running or has failed, and the state of its replica before it.
     current: Option<(Action, Option<String>)>,
     /// The client of each session, by the number that it has in all reports.
-    clients: BTreeMap<u64, u16>,
+    clients: SmallMap<u64, u16>,
     differences: Vec<String>,
     has_failed: bool,
 }

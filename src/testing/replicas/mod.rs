@@ -26,6 +26,7 @@ use seaworthy_runner::Evaluator;
 use seaworthy_runner::adapter::{AppliedAt, ClientCommand, Handle, Occasion, Replicas};
 use sharing::Bystander;
 use sim_core::ProcessId;
+use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use texts::Query;
@@ -37,11 +38,11 @@ const RECENT_MAX: usize = 1_024;
 /// The replicas of all nodes.
 #[derive(Clone)]
 pub(super) struct ReplicasOf<M: Machine> {
-    replicas: BTreeMap<ProcessId, Replica<M>>,
+    replicas: SmallMap<ProcessId, Replica<M>>,
     log: Log<Entry>,
     models: Models<M>,
     bystander: Option<Arc<Bystander<M>>>,
-    recent: BTreeMap<History, Arc<Reference<M>>>,
+    recent: SmallMap<History, Arc<Reference<M>>>,
     /// The first snapshot after each sequence of commands.
     /// Its reference has the model, which cannot be restored from bytes.
     snapshots: BTreeMap<Handle, (Vec<u8>, Arc<Reference<M>>)>,
@@ -59,11 +60,11 @@ impl<M: Machine> ReplicasOf<M> {
 
     pub(super) fn new(model: NewModel<M>) -> Self {
         Self {
-            replicas: BTreeMap::new(),
+            replicas: SmallMap::new(),
             log: Log::default(),
             models: Models::new(model),
             bystander: None,
-            recent: BTreeMap::new(),
+            recent: SmallMap::new(),
             snapshots: BTreeMap::new(),
             answers: BTreeMap::new(),
             received: None,
@@ -199,7 +200,7 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
         let create_model = self.models.create;
         let initial =
             || Reference { history, node, machine: M::default(), restored: None, model: create_model() };
-        let reference = Arc::clone(self.recent.entry(history).or_insert_with(|| Arc::new(initial())));
+        let reference = Arc::clone(self.recent.get_or_insert_with(history, || Arc::new(initial())));
         self.replicas.insert(node, Replica { machine: M::default(), reference });
     }
 

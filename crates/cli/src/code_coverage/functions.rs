@@ -4,7 +4,8 @@ use super::{CodeCoverage, Executed, Functions, Profile};
 use core::cmp::Reverse;
 use seaworthy_record::text::escaped;
 use seaworthy_server::coverage::{FunctionCoverage, Inlining, SourceFunction};
-use std::collections::BTreeMap;
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallMap;
 use std::fmt::Write;
 use std::sync::Arc;
 
@@ -60,7 +61,7 @@ fn folder_of(function: &SourceFunction) -> &str {
 
 impl<'a> FunctionProfile<'a> {
     fn new(mut functions: Vec<(&'a SourceFunction, bool)>) -> Self {
-        functions.sort_by_key(|&(function, _)| (&function.source, &function.name));
+        sort_by_key(&mut functions, |&(function, _)| (&function.source, &function.name));
         Self(functions)
     }
 
@@ -70,10 +71,10 @@ impl<'a> FunctionProfile<'a> {
         if lacks_lines { UNSEEN_COPIES } else { EMPTY_COPIES }
     }
 
-    fn counts(&self, group_of: fn(&SourceFunction) -> &str) -> BTreeMap<&'a str, Count> {
-        let mut counts = BTreeMap::<_, Count>::new();
+    fn counts(&self, group_of: fn(&SourceFunction) -> &str) -> SmallMap<&'a str, Count> {
+        let mut counts = SmallMap::<_, Count>::new();
         for (function, is_reached) in self.0.iter().filter(|(it, _)| !file_of(it).contains(GENERATED)) {
-            let count = counts.entry(group_of(function)).or_default();
+            let count = counts.get_or_default(group_of(function));
             count.all += 1;
             count.unreached += usize::from(!is_reached);
         }
@@ -116,7 +117,7 @@ impl Executed for FunctionProfile<'_> {
         let folders = self.counts(folder_of);
         let counts = if folders.len() > FOLDERS_MAX { folders } else { self.counts(file_of) };
         let mut rows = Vec::from_iter(counts.into_iter().filter(|(_, count)| count.unreached > 0));
-        rows.sort_by_key(|(_, count)| Reverse(count.unreached));
+        sort_by_key(&mut rows, |(_, count)| Reverse(count.unreached));
 
         let mut lines = Vec::new();
         if !rows.is_empty() {
@@ -136,10 +137,10 @@ impl Executed for FunctionProfile<'_> {
         lines
     }
 
-    fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>> {
-        let mut by_file = BTreeMap::<_, Vec<_>>::new();
+    fn unreached_functions(&self) -> SmallMap<&str, Vec<&str>> {
+        let mut by_file = SmallMap::<_, Vec<_>>::new();
         for (function, _) in self.0.iter().filter(|(_, is_reached)| !is_reached) {
-            by_file.entry(file_of(function)).or_default().push(function.name.as_str());
+            by_file.get_or_default(file_of(function)).push(function.name.as_str());
         }
         by_file
     }

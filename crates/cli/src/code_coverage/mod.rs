@@ -4,6 +4,7 @@
 mod functions;
 
 use serde::{Deserialize, Serialize};
+use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::sync::OnceLock;
@@ -88,7 +89,7 @@ pub(crate) trait Executed {
     }
 
     /// Returns the functions that have never run, by file.
-    fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>>;
+    fn unreached_functions(&self) -> SmallMap<&str, Vec<&str>>;
 }
 
 /// The blocks of a program, each with whether it has run.
@@ -113,7 +114,7 @@ impl Executed for BlockProfile<'_> {
         format!("the runs executed {reached} of {all} statements ({}%)", reached * 100 / all.max(1))
     }
 
-    fn unreached_functions(&self) -> BTreeMap<&str, Vec<&str>> {
+    fn unreached_functions(&self) -> SmallMap<&str, Vec<&str>> {
         let mut functions = BTreeMap::new();
         for (block, is_reached) in &self.0 {
             if let Some((name, line)) = &block.function {
@@ -121,9 +122,9 @@ impl Executed for BlockProfile<'_> {
             }
         }
 
-        let mut by_file = BTreeMap::<_, Vec<_>>::new();
+        let mut by_file = SmallMap::<_, Vec<_>>::new();
         for ((file, _, name), _) in functions.into_iter().filter(|(_, is_reached)| !is_reached) {
-            by_file.entry(file).or_default().push(name);
+            by_file.get_or_default(file).push(name);
         }
         by_file
     }
@@ -155,7 +156,7 @@ mod tests {
 
         let profile = coverage.profile();
         assert_eq!(profile.summary(), "the runs executed 3 of 9 statements (33%)");
-        assert_eq!(profile.unreached_functions(), BTreeMap::from([("m/a.go", vec!["f"])]));
+        assert_eq!(profile.unreached_functions(), SmallMap::from([("m/a.go", vec!["f"])]));
         assert!(
             profile
                 .text()

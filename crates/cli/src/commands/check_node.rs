@@ -15,7 +15,7 @@ use seaworthy_node::BUILTIN;
 use seaworthy_record::text::escaped;
 use seaworthy_runner::build::named_implementation;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 
 impl Verdict {
     const fn word(&self) -> &'static str {
@@ -138,7 +138,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
     let mut rows = Vec::new();
     let mut passed = 0;
     let mut ending = None;
-    let mut noted = BTreeSet::new();
+    let mut noted = SmallSet::new();
 
     for step in steps {
         let is_skipped = args.skip.iter().any(|name| name == step.name);

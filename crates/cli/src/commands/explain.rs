@@ -26,6 +26,7 @@ use seaworthy_runner::Unavailable;
 use seaworthy_scenario::{Scenario, Seed};
 use seaworthy_view::{ExplainOptions, ExplainedEvent, Explanation};
 use serde_json::{Value, json};
+use sim_core::order::sort;
 use std::path::{Path, PathBuf};
 
 pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
@@ -235,7 +236,7 @@ fn newest(folder: &Path) -> Result<PathBuf, Failure> {
         Some((file.modified().ok()?, path))
     };
     let mut files: Vec<_> = entries.into_iter().filter_map(dated).collect();
-    files.sort();
+    sort(&mut files);
 
     let is_capsule = |path: &PathBuf| files::read_text(path).is_ok_and(|text| Capsule::is_meant_by(&text));
     let none = "there is no capsule in this folder\n`fuzz` writes capsules; `explain` also takes a scenario \

@@ -19,6 +19,7 @@ use seaworthy_record::text::{escaped, time};
 use seaworthy_scenario::{Scenario, Seed};
 use serde_json::{Value, json};
 use sim_core::VirtualTime;
+use sim_core::order::sort;
 use std::path::PathBuf;
 
 /// What no search varies.
@@ -109,7 +110,7 @@ fn starts(args: &Explore, course: &Course<'_>) -> Result<Vec<Start>, Failure> {
             format!("the steps of the run do not reach {what}: they end at {}", time(course.ended().nanos()));
         starts.push(start.ok_or_else(|| Failure::new(Exit::Usage, message))?);
     }
-    starts.sort();
+    sort(&mut starts);
     starts.dedup_by(|one, other| one.is_same_moment(other));
     Ok(if starts.is_empty() { course.dangerous(args.starts.into()) } else { starts })
 }

@@ -15,6 +15,7 @@ use seaworthy_process::Program;
 use seaworthy_record::text::escaped;
 use seaworthy_scenario::SIZE_MAX;
 use seaworthy_score::{Contender, Sample, Score, Scorecard, Situation, Trial, Variant, chart, table};
+use sim_core::order::set_of;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -200,7 +201,7 @@ fn add_contenders(
                 node: node.label(),
                 with,
                 sim_version: seaworthy_failure::SIM_VERSION,
-                ignored: trials.iter().flat_map(|trial| trial.ignored.clone()).collect(),
+                ignored: set_of(trials.iter().flat_map(|trial| trial.ignored.clone())),
                 scores: BTreeMap::new(),
             };
             planned.push((contender, trials));

@@ -12,6 +12,7 @@ use seaworthy_failure::words::shown;
 use seaworthy_outcome::{AlwaysIdle, IdleStep};
 use seaworthy_record::text::{escaped, short};
 use seaworthy_scenario::{Scenario, Spelling};
+use sim_core::order::sort_by_key;
 
 /// The most steps of one file that get a line each.
 const LINES_MAX: usize = 100;
@@ -30,7 +31,7 @@ pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Fai
         };
 
         let mut steps = IdleStep::written(&scenario);
-        steps.sort_by_key(|step| !step.reason.is_error());
+        sort_by_key(&mut steps, |step| !step.reason.is_error());
         let lines = warnings(&scenario, &steps);
         if steps.iter().any(|step| step.reason.is_error() || scenario.check_steps) {
             bad += 1;

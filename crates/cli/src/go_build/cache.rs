@@ -12,6 +12,7 @@
 
 use crate::go_build::errors::BuildError;
 use sha2::{Digest, Sha256};
+use sim_core::order::sort;
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -181,7 +182,7 @@ impl Cache {
             }
         }
 
-        files.sort();
+        sort(&mut files);
         let mut kept = 0;
         for (_, size, path) in files.into_iter().rev() {
             kept += size;

@@ -3,7 +3,7 @@
 use crate::go_build::cache::Cache;
 use crate::go_build::errors::BuildError;
 use serde_json::json;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
@@ -14,7 +14,7 @@ pub type Files = Vec<(PathBuf, String)>;
 /// The files that Go sees in place of those on the disk.
 pub struct Overlay<'a> {
     /// For each path, the file with its text, or an empty path to leave it out.
-    pub replaced: BTreeMap<PathBuf, PathBuf>,
+    pub replaced: SmallMap<PathBuf, PathBuf>,
     cache: &'a Cache,
     scratch: TempDir,
     /// The number of texts in `scratch`.
@@ -24,7 +24,7 @@ pub struct Overlay<'a> {
 impl<'a> Overlay<'a> {
     /// Creates an empty overlay, with a temporary directory in the cache.
     pub fn new(cache: &'a Cache) -> Result<Self, BuildError> {
-        Ok(Self { replaced: BTreeMap::new(), cache, scratch: cache.scratch()?, copies: 0 })
+        Ok(Self { replaced: SmallMap::new(), cache, scratch: cache.scratch()?, copies: 0 })
     }
 
     /// Returns that directory. It may take other files of the build.
@@ -81,7 +81,8 @@ impl<'a> Overlay<'a> {
         let entry = |(path, copy): (&PathBuf, &PathBuf)| {
             (path.to_string_lossy().into(), json!(copy.to_string_lossy()))
         };
-        let table: serde_json::Map<_, _> = self.replaced.iter().map(entry).collect();
+        let mut table = serde_json::Map::new();
+        table.extend(self.replaced.iter().map(entry));
         let text = json!({ "Replace": table }).to_string();
         fs::write(self.file(), text).map_err(|error| self.cache.unusable(&error))
     }

@@ -4,6 +4,7 @@ use super::advice::Mistake;
 use super::evidence::{Evidence, ObservedMistake, event_name};
 use seaworthy_node::Implementation;
 use seaworthy_node::transcript::{Exchange, Life, Transcript};
+use sim_core::order::sort;
 
 /// The number of replays. A hash map with two keys has the same order in all of them once in 256 times.
 const REPLAYS: usize = 8;
@@ -38,7 +39,7 @@ pub(super) fn check(evidence: &Evidence) -> Option<ObservedMistake> {
 
     let sorted = |exchange: &Exchange| {
         let mut lines = lines(exchange);
-        lines.sort();
+        sort(&mut lines);
         lines
     };
     let subject = format!("node {} answered {}", life.node, event_name(&life.exchanges[at]));

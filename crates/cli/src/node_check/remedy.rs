@@ -6,6 +6,7 @@ use super::evidence::Evidence;
 use super::steps::{self, START, Step, Subject};
 use seaworthy_node::{Convention, Declaration, Difference, Feature, Implementation};
 use seaworthy_scenario::{Scenario, Seed};
+use sim_core::order::sort_by_key;
 
 /// The conventions that can make a step pass, each with the mistake of not declaring it. Links keep their
 /// order in every step, so `OrderedTransport` cannot.
@@ -40,7 +41,7 @@ impl Remedy {
         for new in CONVENTIONS.into_iter().filter(is_new) {
             sets.extend(sets.clone().into_iter().map(|set| [set, vec![new]].concat()));
         }
-        sets.sort_by_key(Vec::len);
+        sort_by_key(&mut sets, Vec::len);
         let differences =
             Difference::ALL.iter().filter(|one| !node.differs(**one)).map(|one| Self::Differ(*one));
         let dropped = Convention::ALL.iter().filter(|one| node.follows(**one)).map(|one| Self::Drop(*one));

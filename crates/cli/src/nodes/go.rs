@@ -5,6 +5,7 @@ use crate::edition::{Edition, GoNode, Lab};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_record::text::escaped;
+use sim_core::order::sort_by_key;
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 
@@ -61,7 +62,7 @@ pub(super) fn packages_below() -> Vec<PathBuf> {
         let Some(directory) = pending.pop_front() else { break };
         let mut entries: Vec<_> =
             Path::new(".").join(&directory).read_dir().into_iter().flatten().flatten().collect();
-        entries.sort_by_key(std::fs::DirEntry::file_name);
+        sort_by_key(&mut entries, std::fs::DirEntry::file_name);
 
         for entry in &entries {
             let name = entry.file_name().to_string_lossy().into_owned();

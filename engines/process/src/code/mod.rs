@@ -11,6 +11,7 @@ mod processes;
 
 use seaworthy_record::text::file::is_executable;
 use sim_core::Digest;
+use sim_core::order::set_of;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -78,8 +79,8 @@ pub(crate) fn digest(command: &str, directory: &Path, shell: Option<u32>) -> u64
     for word in words_of(command) {
         digest.text(word.rsplit(['/', '\\']).next().unwrap_or(word));
     }
-    for hash in BTreeSet::from_iter(search.files.values()) {
-        digest.word(*hash);
+    for hash in set_of(search.files.values().copied()) {
+        digest.word(hash);
     }
     digest.value()
 }
@@ -170,7 +171,7 @@ impl Search {
         let Some(path) = own(path) else { return };
         let Ok(entries) = fs::read_dir(&path) else { return };
         if self.folders.len() < PATHS_MAX && self.folders.insert(path) {
-            self.candidates.extend(BTreeSet::from_iter(entries.flatten().map(|entry| entry.path())));
+            self.candidates.extend(set_of(entries.flatten().map(|entry| entry.path())));
         }
     }
 
@@ -196,7 +197,7 @@ impl Search {
     /// Adds the names and the paths in the code of a folder.
     fn add_text(&mut self, text: &str, folder: &Path) {
         self.add_folder(folder);
-        let names = BTreeSet::from_iter(names_in(text));
+        let names = set_of(names_in(text));
         if UPWARDS.iter().any(|word| names.contains(word)) {
             self.add_folder(&folder.join(".."));
         }
@@ -204,7 +205,7 @@ impl Search {
 
         let words = text.split(|c: char| !c.is_alphanumeric() && !"_-./".contains(c));
         let is_far = |word: &&str| word.starts_with("../") || word.matches('/').count() > 1;
-        for word in BTreeSet::from_iter(words.filter(is_far).filter(|word| !word.starts_with("//"))) {
+        for word in set_of(words.filter(is_far).filter(|word| !word.starts_with("//"))) {
             let path = folder.join(word);
             // An import may leave out the extension of its file.
             let parent = if path.is_dir() { Some(path.as_path()) } else { path.parent() };

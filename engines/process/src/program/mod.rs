@@ -12,7 +12,7 @@ use crate::loss::Death;
 use crate::wire::{self, Greeting};
 use node::ProcessNode;
 use seaworthy_node::Implementation;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -37,13 +37,13 @@ pub struct Program {
     pub(crate) console: Mutex<Console>,
     /// The findings that cost a process, by the digest of the node's events. A report repeats a run several
     /// times, and need not wait for the same hang again.
-    pub(crate) losses: Mutex<BTreeMap<u64, Death>>,
+    pub(crate) losses: Mutex<SmallMap<u64, Death>>,
     /// The exits of pipelines that no run has reported yet, by the same digest. One at `hello` has none.
-    pub(crate) pipeline_exits: Mutex<BTreeMap<Option<u64>, Problem>>,
+    pub(crate) pipeline_exits: Mutex<SmallMap<Option<u64>, Problem>>,
     /// The first death that a new process did not repeat.
     pub(crate) unrepeated_death: OnceLock<String>,
     /// The number of lost processes, by cause.
-    lost: Mutex<BTreeMap<String, u64>>,
+    lost: Mutex<SmallMap<String, u64>>,
     /// Why no further process can be started.
     outage: Arc<OnceLock<String>>,
 }
@@ -146,7 +146,7 @@ impl Program {
     /// Returns how many processes were lost so far, by cause, such as "the program exited with code 1". This
     /// includes the hangs that did not recur in a new process, and so are in no violation.
     #[must_use]
-    pub fn lost_processes(&self) -> BTreeMap<String, u64> {
+    pub fn lost_processes(&self) -> SmallMap<String, u64> {
         lock(&self.lost).clone()
     }
 
@@ -183,7 +183,7 @@ impl Program {
             Fault::Invalid(..) => "the program broke the protocol".to_string(),
             Fault::Hang | Fault::Exit(_) => fault.message(),
         };
-        *lock(&self.lost).entry(cause).or_default() += 1;
+        *lock(&self.lost).get_or_default(cause) += 1;
     }
 
     /// Returns whether all further runs end with an error.

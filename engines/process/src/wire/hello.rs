@@ -5,7 +5,8 @@ use super::{excerpt, parse};
 use seaworthy_node::{BUILTIN, Declaration};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use sim_core::order::{set_of, sort};
+use sim_core::order::sort;
+use sim_core::small_map::SmallSet;
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
@@ -76,8 +77,8 @@ impl Hello {
             node = node.with_setting(name, &values.0);
         }
         Ok(node
-            .with_operations(set_of(&self.operations.0))
-            .with_drills(set_of(&self.drills.0))
+            .with_operations(SmallSet::from_iter(&self.operations.0))
+            .with_drills(SmallSet::from_iter(&self.drills.0))
             .with_features(named(&self.features)?)
             .with_conventions(named(&self.conventions)?)
             .with_differences(named(&self.differences)?))

@@ -3,7 +3,7 @@
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
 use serde::Deserialize;
-use std::collections::BTreeSet;
+use sim_core::small_map::SmallSet;
 use std::path::Path;
 
 /// What to do if a directory has no package.
@@ -25,7 +25,7 @@ struct Target {
 
 pub(super) struct Package {
     /// The names that Cargo may give to its binaries. It may omit some, such as with `autobins = false`.
-    binaries: BTreeSet<String>,
+    binaries: SmallSet<String>,
 }
 
 impl Package {
@@ -40,7 +40,7 @@ impl Package {
         let name = name.ok_or_else(|| format!("this is no package; {NO_PACKAGE}"))?;
 
         let is_main_renamed = bin.iter().any(|binary| binary.path.as_deref() == Some("src/main.rs"));
-        let mut binaries: BTreeSet<String> = bin.into_iter().filter_map(|binary| binary.name).collect();
+        let mut binaries: SmallSet<String> = bin.into_iter().filter_map(|binary| binary.name).collect();
         if folder.join("src/main.rs").is_file() && !is_main_renamed {
             binaries.insert(name);
         }

@@ -9,7 +9,7 @@ use seaworthy_failure::determinism::ADVICE;
 use seaworthy_failure::report::Replay;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Violation;
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// Returns the extent of a campaign that is otherwise complete, if a run may never end or a death has no run.
 pub(super) fn limit(extent: Extent, results: &CampaignResults, replay: &Replay) -> Extent {
@@ -52,12 +52,12 @@ pub(super) fn unrepeated(results: &CampaignResults, kinds: &[FailureKind<'_>]) -
     }
 
     // All runs whose replay differs are of one kind, which shows only one of them.
-    let mut seeds = BTreeMap::new();
+    let mut seeds = SmallMap::new();
     for found in results.failed().filter(|found| found.lacks_verdict()) {
         if let Some(message) = &found.message
             && seeds.len() < KINDS_EXAMINED_MAX
         {
-            seeds.entry(&message.0).or_insert_with(|| found.full_seed());
+            seeds.get_or_insert_with(&message.0, || found.full_seed());
         }
     }
     for (message, seed) in seeds {

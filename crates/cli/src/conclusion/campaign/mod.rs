@@ -31,6 +31,7 @@ use seaworthy_fuzz::{Strategy, Tally};
 use seaworthy_outcome::{RunWarningKind, WarningSum, some_names};
 use seaworthy_record::record::Recognition;
 use seaworthy_scenario::Scenario;
+use sim_core::order::sort_by_key;
 use std::path::Path;
 
 /// The results of an earlier [`SIM_VERSION`] keep their verdict, whatever the classes of their warnings.
@@ -238,7 +239,7 @@ fn groups<'a>(results: &'a CampaignResults, accepted: &Accepted) -> Vec<Group<'a
     let is_too_frequent = |run: &FailedRun| accepted.is_too_frequent(run);
     let mut groups = results.groups_where(|run| !accepted.accepts(run) && !is_too_frequent(run));
     groups.extend(results.groups_where(is_too_frequent));
-    groups.sort_by_key(|group| group.shortest.lacks_verdict());
+    sort_by_key(&mut groups, |group| group.shortest.lacks_verdict());
     groups
 }
 

@@ -5,8 +5,8 @@ use seaworthy_node::operations::recorded::{operation_of_call, operation_of_reque
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_record::record::{Answer, ClientNote, Note, Outcome, ProgramNote, Record};
 use seaworthy_scenario::Scenario;
+use sim_core::small_map::SmallMap;
 use sim_core::{DeathKind, ProcessId};
-use std::collections::BTreeMap;
 
 /// How many of its first lines a log shows. The error about a flag comes before a long list of all flags.
 const FIRST_LINES: usize = 5;
@@ -34,27 +34,27 @@ pub(super) struct FirstDeath {
 pub(super) struct Transcript<'a> {
     scenario: &'a Scenario,
     /// For each node and client, its lines since its last start.
-    logs: BTreeMap<ProcessId, Vec<&'a str>>,
+    logs: SmallMap<ProcessId, Vec<&'a str>>,
     first_death: Option<FirstDeath>,
     has_client_error: bool,
     /// By the name of the operation.
-    operations: BTreeMap<&'static str, Attempts<'a>>,
+    operations: SmallMap<&'static str, Attempts<'a>>,
     /// The open operation of each client.
-    open: BTreeMap<ProcessId, ClientOperation>,
+    open: SmallMap<ProcessId, ClientOperation>,
     /// The operation of the watch that each client has selected.
-    watches: BTreeMap<ProcessId, ClientOperation>,
+    watches: SmallMap<ProcessId, ClientOperation>,
 }
 
 impl<'a> Transcript<'a> {
     pub(super) fn new(records: impl IntoIterator<Item = &'a Record>, scenario: &'a Scenario) -> Self {
         let mut transcript = Self {
             scenario,
-            logs: BTreeMap::new(),
+            logs: SmallMap::new(),
             first_death: None,
             has_client_error: false,
-            operations: BTreeMap::new(),
-            open: BTreeMap::new(),
-            watches: BTreeMap::new(),
+            operations: SmallMap::new(),
+            open: SmallMap::new(),
+            watches: SmallMap::new(),
         };
         for record in records {
             match record {
@@ -80,7 +80,7 @@ impl<'a> Transcript<'a> {
             }
 
             Note::Program(note) => match &**note {
-                ProgramNote::Printed(line) => self.logs.entry(process).or_default().push(line),
+                ProgramNote::Printed(line) => self.logs.get_or_default(process).push(line),
                 ProgramNote::Client(note) => self.add_of_client(process, note),
                 _ => {}
             },
@@ -114,7 +114,7 @@ impl<'a> Transcript<'a> {
     }
 
     fn attempts(&mut self, operation: ClientOperation) -> &mut Attempts<'a> {
-        self.operations.entry(operation.name()).or_default()
+        self.operations.get_or_default(operation.name())
     }
 
     fn begin(&mut self, client: ProcessId, operation: Option<ClientOperation>) {

@@ -24,6 +24,7 @@ use seaworthy_project::FILE_SIZE_MAX;
 use seaworthy_record::text::diagnostics::FileError;
 use seaworthy_record::text::{escaped, file};
 use sim_core::Span;
+use sim_core::order::sort;
 use std::path::{Path, PathBuf};
 
 /// The name of the file.
@@ -161,7 +162,7 @@ pub(super) fn projects_below() -> Vec<PathBuf> {
     let entries = Path::new(".").read_dir().into_iter().flatten().flatten();
     let mut directories: Vec<PathBuf> =
         entries.map(|entry| entry.file_name().into()).filter(has_raft).collect();
-    directories.sort();
+    sort(&mut directories);
     directories
 }
 

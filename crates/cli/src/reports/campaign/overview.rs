@@ -12,7 +12,8 @@ use seaworthy_outcome::{Activity, ServerRun};
 use seaworthy_record::violation::{Anomaly, Facts, Necessity, Property, RuleId, Violation};
 use seaworthy_scenario::Step;
 use serde_json::{Value, json};
-use sim_core::order::{set_of, sort_by_key};
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallSet;
 
 /// What a failure means for the users of a cluster, the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -131,14 +132,16 @@ impl<'a> Row<'a> {
         let mut names = match self.server_run() {
             Some(run) => {
                 let faults = run.activity.faults.iter().filter(|(_, runs)| **runs > 0);
-                set_of(faults.map(|(name, _)| name.as_str()))
+                SmallSet::from_iter(faults.map(|(name, _)| name.as_str()))
             }
             None => {
                 // A minimal reproduction also lists its ordinary events.
                 let is_ordinary = |step: &Step| {
                     matches!(step, Step::DeliverOne(_) | Step::Tick(_) | Step::CompleteWrite(_))
                 };
-                set_of(steps?.iter().filter(|it| FaultKind::is_in(it) && !is_ordinary(it)).map(Step::verb))
+                SmallSet::from_iter(
+                    steps?.iter().filter(|it| FaultKind::is_in(it) && !is_ordinary(it)).map(Step::verb),
+                )
             }
         };
         for step in steps.unwrap_or_default() {

@@ -20,6 +20,7 @@ use seaworthy_failure::capsule;
 use seaworthy_failure::report::Sentences;
 use seaworthy_record::text::time;
 use seaworthy_record::violation::Violation;
+use sim_core::order::set_of;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
@@ -133,7 +134,7 @@ pub(crate) struct Report {
 impl Report {
     pub(super) fn new(package: Package) -> Self {
         // No scenario may take the class of the command itself.
-        let classes = [format!("{}.command", package.name())].into();
+        let classes = set_of([format!("{}.command", package.name())]);
         Self { package, suites: Vec::new(), classes, shown: BTreeSet::new() }
     }
 

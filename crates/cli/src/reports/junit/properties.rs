@@ -14,7 +14,7 @@ use seaworthy_outcome::{
 };
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::{End, Expect, Scenario, Step};
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// A test describes at most this many failures.
 const FAILURES_MAX: usize = 20;
@@ -29,7 +29,7 @@ struct Evidence {
     why_unchecked: Option<String>,
     failures: Vec<FailureText>,
     /// The runs that are undecided or have no verdict: the first of each kind.
-    inconclusive: BTreeMap<String, FailureText>,
+    inconclusive: SmallMap<String, FailureText>,
     /// A line for each accepted kind of failure.
     accepted: Vec<String>,
     /// The number of failures beyond [`FAILURES_MAX`].
@@ -44,12 +44,12 @@ pub(crate) struct Properties<'a> {
     passes: u64,
     /// The warnings of the runs that passed.
     warnings: WarningSum,
-    evidence: BTreeMap<Property, Evidence>,
+    evidence: SmallMap<Property, Evidence>,
 }
 
 impl<'a> Properties<'a> {
     pub(crate) fn new(scenario: Option<&'a Scenario>) -> Self {
-        Self { scenario, passes: 0, warnings: WarningSum::default(), evidence: BTreeMap::new() }
+        Self { scenario, passes: 0, warnings: WarningSum::default(), evidence: SmallMap::new() }
     }
 
     /// Returns the tests of a scenario that was not run.
@@ -103,7 +103,7 @@ impl<'a> Properties<'a> {
         for warning in &outcome.caveats {
             let WarningFacts::Waiver { because, .. } = &warning.facts else { continue };
             for property in &warning.properties {
-                self.evidence.entry(*property).or_default().why_waived.get_or_insert_with(|| because.clone());
+                self.evidence.get_or_default(*property).why_waived.get_or_insert_with(|| because.clone());
             }
         }
     }
@@ -116,7 +116,7 @@ impl<'a> Properties<'a> {
         let can_fail = |step: &Step| !matches!(step, Step::Sleep(_));
         let has_expectations = self.scenario.is_some_and(|scenario| scenario.steps.iter().any(can_fail));
         for property in Property::ALL {
-            let evidence = self.evidence.entry(*property).or_default();
+            let evidence = self.evidence.get_or_default(*property);
             if let Some(why) = tally.why_unchecked(*property) {
                 evidence.why_unchecked = Some(why.to_string());
             }
@@ -132,7 +132,7 @@ impl<'a> Properties<'a> {
     pub(crate) fn add_known(&mut self, known: &AcceptedRuns<'_>) {
         for (property, line) in known.occurred() {
             let property = property.or_else(|| self.expected()).unwrap_or(Property::Expectation);
-            self.evidence.entry(property).or_default().accepted.push(line);
+            self.evidence.get_or_default(property).accepted.push(line);
         }
     }
 
@@ -143,7 +143,7 @@ impl<'a> Properties<'a> {
     }
 
     pub(crate) fn add_failure(&mut self, property: Property, failure: FailureText) {
-        let evidence = self.evidence.entry(property).or_default();
+        let evidence = self.evidence.get_or_default(property);
         if evidence.failures.len() < FAILURES_MAX {
             evidence.failures.push(failure);
         } else {
@@ -153,7 +153,7 @@ impl<'a> Properties<'a> {
 
     /// Adds a run that has neither passed nor failed, unless there is one of its `kind` already.
     pub(crate) fn add_inconclusive(&mut self, property: Property, kind: String, failure: FailureText) {
-        self.evidence.entry(property).or_default().inconclusive.entry(kind).or_insert(failure);
+        self.evidence.get_or_default(property).inconclusive.get_or_insert(kind, failure);
     }
 
     /// Returns the property that the scenario expects to be violated.
@@ -180,7 +180,7 @@ impl<'a> Properties<'a> {
         let has_failed = !failures.is_empty();
         failures.extend(inconclusive.into_values());
 
-        let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
+        let count = |counts: &SmallMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
         let waived = count(self.warnings.properties(RunWarningKind::Waiver));
         let broken = count(self.warnings.properties(RunWarningKind::Breach));
         let breach = if broken > 0 {

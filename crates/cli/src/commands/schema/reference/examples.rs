@@ -5,7 +5,7 @@ use super::words::{alternatives, fields, properties, referred};
 use seaworthy_scenario::{Predicate, Step, one_line, shortest};
 use serde::Serialize;
 use serde_json::{Map, Value};
-use std::collections::BTreeMap;
+use sim_core::small_map::SmallMap;
 
 /// The longest second example, in characters: it shows more fields than the first, not all at once.
 const LONG: usize = 120;
@@ -51,9 +51,9 @@ fn with_bare_words(mut text: String) -> String {
 pub(super) struct Examples<'a> {
     pub(super) files: &'a [LibraryFile],
     definitions: &'a Map<String, Value>,
-    used: BTreeMap<&'static str, Vec<Example<'a>>>,
+    used: SmallMap<&'static str, Vec<Example<'a>>>,
     /// By definition and field: how often each value is given.
-    settings: BTreeMap<(&'a str, &'a str), BTreeMap<String, u32>>,
+    settings: SmallMap<(&'a str, &'a str), SmallMap<String, u32>>,
 }
 
 impl<'a> Examples<'a> {
@@ -63,7 +63,7 @@ impl<'a> Examples<'a> {
         schema: &'a Value,
         definitions: &'a Map<String, Value>,
     ) -> Self {
-        let mut found = Self { files, definitions, used: BTreeMap::new(), settings: BTreeMap::new() };
+        let mut found = Self { files, definitions, used: SmallMap::new(), settings: SmallMap::new() };
         for LibraryFile { path, scenario, .. } in files {
             found.steps(path, &scenario.steps);
             let short = serde_json::from_str(&scenario.to_text()).expect("what is written is JSON");
@@ -114,7 +114,7 @@ impl<'a> Examples<'a> {
         let text = shortest(&one_line(what));
         // It is written between backticks.
         if !text.contains('`') {
-            self.used.entry(name).or_default().push(Example { text, file });
+            self.used.get_or_default(name).push(Example { text, file });
         }
     }
 
@@ -150,7 +150,9 @@ impl<'a> Examples<'a> {
         let rest = given
             .iter()
             .filter(|(name, value)| fields.get(*name).and_then(|field| field.get("default")) != Some(value));
-        rest.map(|(name, value)| (name.clone(), self.unusual(&fields[name], value))).collect()
+        let mut unusual = Map::new();
+        unusual.extend(rest.map(|(name, value)| (name.clone(), self.unusual(&fields[name], value))));
+        unusual.into()
     }
 
     /// Collects the fields of a value that a schema names. `definition` is the one that contains the schema.
@@ -166,7 +168,7 @@ impl<'a> Examples<'a> {
                 let Some(given) = given.get(name) else { continue };
                 if field.get("default") != Some(given) {
                     let text = with_bare_words(one_line(&self.unusual(field, given)));
-                    *self.settings.entry((definition, name)).or_default().entry(text).or_default() += 1;
+                    *self.settings.get_or_default((definition, name)).get_or_default(text) += 1;
                 }
                 self.settings(definition, field, given);
             }

@@ -14,7 +14,8 @@ use examples::Examples;
 use groups::{Group, title};
 use seaworthy_scenario::{Predicate, STEP_GROUPS, Scenario, Step, documented_schema, one_line, shortest};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeSet;
+use sim_core::order::sort_by_key;
+use sim_core::small_map::SmallSet;
 use words::{
     alternatives, description, fields, fields_table, is_required, kind, link, properties, referred, tables,
     words,
@@ -105,7 +106,7 @@ impl<'a> Page<'a> {
         let entries =
             ["Step", "Predicate"].into_iter().flat_map(|kind| self.inner(kind, &settings)).collect();
         let mut values = self.closure(entries);
-        values.sort_by_key(|name| title(name));
+        sort_by_key(&mut values, |name| title(name));
         // Values that steps use too are in their section.
         settings.retain(|name| !values.contains(name));
 
@@ -191,7 +192,7 @@ impl<'a> Page<'a> {
         self.text.push_str(&format!("- [Values](#values): {}\n", links(values)));
     }
 
-    fn entries(&mut self, kind: &str, groups: &[Group], sections: &BTreeSet<&str>) {
+    fn entries(&mut self, kind: &str, groups: &[Group], sections: &SmallSet<&str>) {
         for (heading, names) in groups {
             self.text.push_str(&format!("\n### {heading}\n"));
             if let Some(file) = self.examples.whole(heading) {
@@ -205,7 +206,7 @@ impl<'a> Page<'a> {
         }
     }
 
-    fn entry(&mut self, name: &str, entry: &Entry<'a>, sections: &BTreeSet<&str>) {
+    fn entry(&mut self, name: &str, entry: &Entry<'a>, sections: &SmallSet<&str>) {
         let own = entry.takes.and_then(referred).filter(|name| self.is_described_here(name, sections));
         let definition = own.map(|name| &self.definitions[name]);
         let text = match (definition, entry.takes) {
@@ -262,7 +263,7 @@ impl<'a> Page<'a> {
     }
 
     /// Returns whether a definition has no section of its own.
-    fn is_described_here(&self, name: &str, sections: &BTreeSet<&str>) -> bool {
+    fn is_described_here(&self, name: &str, sections: &SmallSet<&str>) -> bool {
         !matches!(name, "Step" | "Predicate") && !sections.contains(name)
     }
 
@@ -273,10 +274,10 @@ impl<'a> Page<'a> {
         self.paragraph(&description(definition));
 
         let names = |definition: &'a Value| properties(definition).into_iter().flat_map(Map::keys);
-        let own: BTreeSet<_> = names(definition).collect();
+        let own: SmallSet<_> = names(definition).collect();
         let same = earlier.iter().copied().find(|other| {
-            let others: BTreeSet<_> = names(&self.definitions[*other]).collect();
-            own.len() >= MANY && own.is_subset(&others)
+            let others: SmallSet<_> = names(&self.definitions[*other]).collect();
+            own.len() >= MANY && own.iter().all(|name| others.contains(name))
         });
         earlier.push(name);
 

@@ -3,6 +3,7 @@
 use super::groups::{rank, title};
 use seaworthy_scenario::ALSO_KEYWORD;
 use serde_json::{Map, Value};
+use sim_core::order::sort_by_key;
 use sim_core::text::{DURATION, PERCENTAGE};
 
 /// Returns the name of the definition that a schema refers to.
@@ -25,7 +26,7 @@ pub(super) fn properties(schema: &Value) -> Option<&Map<String, Value>> {
 pub(super) fn fields(schema: &Value) -> Vec<(&str, &Value)> {
     let mut fields: Vec<_> =
         properties(schema).into_iter().flatten().map(|(name, field)| (name.as_str(), field)).collect();
-    fields.sort_by_key(|(name, _)| (!is_required(schema, name), rank(name)));
+    sort_by_key(&mut fields, |(name, _)| (!is_required(schema, name), rank(name)));
     fields
 }
 
