@@ -5,6 +5,7 @@ use core::fmt;
 use serde::de::{Deserializer, Error, Visitor};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
+use sim_core::order::map_of;
 use std::collections::BTreeMap;
 
 /// A node's own settings, and the options of Go programs and servers. A node that has no such settings or
@@ -67,7 +68,7 @@ pub(crate) fn optional_settings<'de, D: Deserializer<'de>>(
 }
 
 fn texts(settings: BTreeMap<String, SettingText>) -> BTreeMap<String, String> {
-    settings.into_iter().map(|(name, SettingText(text))| (name, text)).collect()
+    map_of(settings.into_iter().map(|(name, SettingText(text))| (name, text)))
 }
 
 impl<'de> Deserialize<'de> for SettingText {
