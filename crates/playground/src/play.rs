@@ -81,7 +81,7 @@ fn run_and_answer(input: &Question, scenario: &Scenario, seed: u64) -> Result<St
     let limits = Limits::of(scenario);
     let outcome = Run::unchecked(scenario).seed(seed).observer(KeepRecords).run()?;
     let kept = locked(&RECORDS);
-    let likelihood = Likelihood::of_steps(scenario, &outcome, limits)?;
+    let likelihood = Likelihood::of_steps(scenario, &outcome, limits, &|| false)?;
     let replay = Replay {
         program: "seaworthy".to_string(),
         scenario: Some(input.file.clone().into()),

@@ -193,8 +193,7 @@ impl Failure<'_> {
             found.is_steady && !found.run.as_ref().is_some_and(ExplainedRun::shows_commands)
         };
         let heading = &|capsule: &Capsule, _: Option<&Path>| {
-            has_usual_page(findings.get()?)
-                .then(|| Heading { replay: self.replay_of(capsule), warning: None })
+            has_usual_page(findings.get()?).then(|| Heading::new(self.replay_of(capsule)))
         };
         let destination = Destination { folder: self.folder, name: None, heading };
         let saved = save(self.scenario, outcome, self.limits, &self.recordings, destination, shrink)?;

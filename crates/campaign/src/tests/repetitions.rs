@@ -55,7 +55,7 @@ fn a_campaign_leaves_all_that_the_report_of_a_failure_needs() {
         let run = ReplayedFailure::of(found, &search.campaign, Strategy::Portfolio, recordings, None, &stop);
         let run = run.unwrap().unwrap();
 
-        let heading = &|_: &Capsule, _: Option<&_>| Some(Heading { replay: String::new(), warning: None });
+        let heading = &|_: &Capsule, _: Option<&_>| Some(Heading::new(String::new()));
         let destination = Destination { folder: &folder, name: None, heading };
         save(&run.scenario, &run.outcome, run.limits, &run.recordings, destination, |_| Ok(()))
     });

@@ -10,6 +10,8 @@ use crate::reports::impact::broken_rule;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
+use seaworthy_failure::determinism::needs_replay;
+use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::point_of_no_return::{
     PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
 };
@@ -254,6 +256,11 @@ fn shrunk(
     let Some(mut capsule) = Capsule::of_recorded(scenario, &outcome, *limits, recordings)? else {
         return Ok(None);
     };
+    if outcome.verdict.is_failure() && !needs_replay(scenario, &outcome) {
+        let verdict = report::verdict_lines(scenario, &outcome).swap_remove(0);
+        let replay = subject.replay.line(*seed, &output.digest(&Fingerprint::of(&outcome)));
+        output.info(&format!("{verdict}\nreplay: {replay}"));
+    }
     if capsule.shrinking_runs_max().is_some() && !capsule.lacks_verdict() {
         output.info("--whole explains the run at once, without shrinking it");
     }

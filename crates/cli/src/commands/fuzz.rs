@@ -204,19 +204,22 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     };
     // A bug of ours may also break the examination, and is then the error to report.
     let bug = error.filter(|error| error.exit == Exit::Internal);
-    let concluded = match CampaignConclusion::of(searched, &examination, output) {
-        Ok(concluded) => concluded,
+    let reported = CampaignConclusion::of(searched, &examination, output).and_then(|mut concluded| {
+        report(&mut concluded, &examination, output)?;
+        Ok(concluded.conclusion.exit)
+    });
+    let exit = match reported {
+        Ok(exit) => exit,
         Err(failure) => return Err(bug.unwrap_or(failure)),
     };
 
-    report(&concluded, &args.report, context, output)?;
     if is_resumable {
         output.info("interrupted; run the same command again to resume");
     }
     if let Some(bug) = bug {
         output.error(&bug.message);
     }
-    Ok(concluded.conclusion.exit)
+    Ok(exit)
 }
 
 /// Counts the long runs that were abandoned, and names the longest: it may be a livelock that the results

@@ -12,6 +12,7 @@ use crate::input::results::{self, Baseline, Flaw, FlawKind};
 use crate::nodes::Nodes;
 use crate::reports::campaign::report;
 use crate::reports::{junit, output_paths};
+use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_campaign::results::CampaignResults;
@@ -109,11 +110,12 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
         written: written.as_deref(),
         accepted: &accepted,
         examples: &Examples::default(),
-        stop: &StopFlag::default(),
+        // A signal ends the shrinking, and leaves the reports.
+        stop: &if replays_failures { interrupt::listen() } else { StopFlag::default() },
         deadline: None,
     };
-    let concluded = CampaignConclusion::of(searched, &examination, output)?;
-    report(&concluded, &args.report, context, output)?;
+    let mut concluded = CampaignConclusion::of(searched, &examination, output)?;
+    report(&mut concluded, &examination, output)?;
     Ok(concluded.conclusion.exit)
 }
 

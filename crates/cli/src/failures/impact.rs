@@ -6,13 +6,18 @@ use crate::context::Context;
 use crate::failures::saving::{self, SavedCapsule};
 use crate::input::files;
 use crate::terminal::output::Output;
+use crate::terminal::progress::Progress;
 use seaworthy_failure::capsule::{Capsule, KeepError};
 use seaworthy_failure::impact::{self, ImpactKind, Searched};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{self, Destination, Saved};
+use seaworthy_failure::shrink::IsStopped;
 use seaworthy_failure::words::shown;
 use seaworthy_runner::Unavailable;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+const SEARCHING: &str = "searching for the client-visible impact of the broken rule; --no-harm skips this";
 
 /// The result of an impact search, and its files.
 pub(crate) struct Impact {
@@ -34,15 +39,34 @@ pub(crate) fn search(
     context: &Context,
     output: &mut Output,
 ) -> Result<Option<Impact>, Unavailable> {
+    search_until(Arc::new(|| false), path, failure, context, output)
+}
+
+/// Searches as [`search`] does, and keeps the best result so far once `stop` holds.
+pub(crate) fn search_until(
+    stop: IsStopped,
+    path: &Path,
+    failure: &Capsule,
+    context: &Context,
+    output: &mut Output,
+) -> Result<Option<Impact>, Unavailable> {
     if !impact::is_worth_a_search(failure) {
         return Ok(None);
     }
 
-    output.detail("searching for the client-visible impact of the broken rule; --no-harm skips this");
-    let Searched { runs, found } = impact::search(failure, impact::EVENTS_MAX)?;
+    output.detail(SEARCHING);
+    let progress = output.draws_progress().then(|| Progress::described(SEARCHING, output));
+    let Searched { runs, found } = impact::search_until(Arc::clone(&stop), failure, impact::EVENTS_MAX)?;
+    drop(progress);
+    if found.is_none() && stop() {
+        let command = context.replay_of(path).command("shrink", None);
+        output.info(&format!("interrupted during the search for the impact; to repeat it: {command}"));
+        return Ok(None);
+    }
+
     let found = found.map(|(kind, capsule)| {
         let name = failure.file_name();
-        let heading = &saving::headings(context);
+        let heading = &saving::headings_until(stop, context);
         let destination = Destination { folder: &folder(path), name: Some(&name), heading };
         let Saved { capsule, path, page, .. } = save::write(capsule, &Recordings::default(), destination);
 

@@ -11,7 +11,7 @@ use core::fmt::Display;
 use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck, search_nearby_in_parallel};
 use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_failure::report::{Replay, Tool, page};
+use seaworthy_failure::report::{self, Replay, Tool, page};
 use seaworthy_failure::save::{Destination, save};
 use seaworthy_record::text::escaped;
 use seaworthy_runner::Unavailable;
@@ -73,7 +73,16 @@ pub(crate) fn search(
         let heading = &saving::headings(context);
         let destination = Destination { folder: &options.capsules, name: Some(&name), heading };
         let recordings = &Recordings::default();
-        let shrink = |new: &mut Capsule| shrink_with_spinner(new, recordings, output).map(drop);
+        let shrink = |new: &mut Capsule| {
+            // The last write reports an error.
+            let is_saved = capsule::write(&options.capsules, &name, &new.to_json()).is_ok();
+            if is_saved && !capsule.is_injected() && outcome.verdict.is_failure() {
+                let verdict = report::verdict_lines(scenario, outcome).swap_remove(0);
+                let replay = context.replay_of(&path).command("replay", None);
+                output.info(&format!("{verdict}\nreplay: {replay}"));
+            }
+            shrink_with_spinner(new, recordings, output).map(drop)
+        };
         if let Some(saved) = save(scenario, outcome, capsule.limits(), recordings, destination, shrink)? {
             written.extend(SavedCapsule::of(saved, output).path);
         }

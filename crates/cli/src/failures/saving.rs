@@ -8,10 +8,12 @@ use seaworthy_failure::capsule::{Capsule, KeepError};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::Heading;
 use seaworthy_failure::save::{self, Destination, Saved};
+use seaworthy_failure::shrink::IsStopped;
 use seaworthy_outcome::Outcome;
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// A capsule and the files that were written for it.
 pub(crate) struct SavedCapsule {
@@ -37,12 +39,21 @@ pub(crate) fn written<T>(result: Result<T, KeepError>, output: &mut Output) -> O
 
 /// Returns what makes the headings of reports. A capsule without a file gets no report.
 pub(crate) fn headings(context: &Context) -> impl Fn(&Capsule, Option<&Path>) -> Option<Heading> {
-    move |_, path| Some(heading(path?, context))
+    headings_until(Arc::new(|| false), context)
+}
+
+/// Does the same for reports that leave out the point of no return once `stop` holds.
+pub(crate) fn headings_until(
+    stop: IsStopped,
+    context: &Context,
+) -> impl Fn(&Capsule, Option<&Path>) -> Option<Heading> {
+    move |_, path| Some(Heading { stop: Arc::clone(&stop), ..heading(path?, context) })
 }
 
 /// Returns the heading for the report of the capsule at `path`.
 pub(crate) fn heading(path: &Path, context: &Context) -> Heading {
-    Heading { replay: context.replay_of(path).command("replay", None), warning: context.loss_warning() }
+    let replay = context.replay_of(path).command("replay", None);
+    Heading { warning: context.loss_warning(), ..Heading::new(replay) }
 }
 
 /// Writes the capsule of a run without shrinking and without an HTML report, unless `--no-capsule` is set.

@@ -18,22 +18,24 @@ use seaworthy_runner::build::abilities;
 use seaworthy_scenario::Seed;
 use std::path::PathBuf;
 
-/// Adds the runs of these seeds to a sweep. Shows the progress if each takes about a second.
+/// Adds the runs of these seeds to a sweep. Shows the progress if each takes about a second. `observe` gets
+/// the confirmed runs that are not accepted, in order, and may print.
 pub(crate) fn run(
     sweep: &mut Sweep<'_>,
     seeds: Range<u64>,
     jobs: usize,
-    observe: impl FnMut(&Outcome),
-    output: &Output,
+    mut observe: impl FnMut(&Outcome, &mut Output),
+    output: &mut Output,
 ) -> Result<(), Unavailable> {
     if !abilities(&sweep.subject.scenario).is_opaque {
-        return sweep.run(seeds, jobs, observe, |_, _| {}, &|_| {});
+        return sweep.run(seeds, jobs, |outcome| observe(outcome, output), |_, _| {}, &|_| {});
     }
 
     let progress = Progress::of_search(Some(seeds.end - seeds.start), output);
     let line = progress.line();
     let announcer = Announcer::new(progress.line(), None, output);
     let on_progress = |runs, failed| line.at(runs, None, failed);
+    let observe = |outcome: &Outcome| line.suspend(|| observe(outcome, output));
     sweep.run(seeds, jobs, observe, on_progress, &|failure| announcer.announce(failure))
 }
 

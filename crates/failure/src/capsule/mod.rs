@@ -232,16 +232,7 @@ impl Capsule {
         &mut self,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        self.shrink_within(EVENTS_MAX, observer)
-    }
-
-    /// Shrinks as [`Capsule::shrink_with_progress`] does, with a budget of at most `events`.
-    pub(crate) fn shrink_within(
-        &mut self,
-        events: u64,
-        observer: impl FnMut(Progress) + 'static,
-    ) -> Result<bool, Unavailable> {
-        self.shrink_until(|| false, events, &Recordings::default(), observer)
+        self.shrink_until(|| false, EVENTS_MAX, &Recordings::default(), observer)
     }
 
     /// Shrinks within a budget of `events`. Once `stop` holds, it keeps the best result so far.

@@ -206,7 +206,9 @@ impl Capsule {
         Ok(None)
     }
 
-    fn is_injected(&self) -> bool {
+    /// Returns whether an injected bug causes the failure, which must then remain.
+    #[must_use]
+    pub fn is_injected(&self) -> bool {
         self.scenario.mutation.is_some() && !self.lacks_verdict()
     }
 

@@ -14,10 +14,13 @@ mod search;
 
 use crate::capsule::Capsule;
 use crate::cost::Meter;
+use crate::recordings::Recordings;
+use crate::shrink::IsStopped;
 use search::Search;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::violation::{Necessity, Property, RuleId, Violation};
 use seaworthy_runner::Unavailable;
+use std::sync::Arc;
 
 /// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
 /// A larger budget would miss fewer impacts, but the user waits for all of it whenever there is none.
@@ -116,11 +119,20 @@ fn is_about_safety(property: Property) -> bool {
 ///
 /// When the scenario names a node or an injected bug that this build does not have.
 pub fn search(capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
+    search_until(Arc::new(|| false), capsule, events)
+}
+
+/// Searches as [`search`] does, and keeps the best result so far once `stop` holds.
+///
+/// # Errors
+///
+/// When the scenario names a node or an injected bug that this build does not have.
+pub fn search_until(stop: IsStopped, capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
     let meter = Meter::of(&capsule.scenario);
     let events = if matches!(meter, Meter::Cheap) { events } else { events / SLOW_NODE_DIVISOR };
-    let (runs, found) = Search::new(capsule, meter, events).run()?;
+    let (runs, found) = Search::new(capsule, meter, events, &*stop).run()?;
     let Some(mut found) = found else { return Ok(Searched { runs, found: None }) };
-    found.shrink_within(events, |_| {})?;
+    found.shrink_until(move || stop(), events, &Recordings::default(), |_| {})?;
     Ok(Searched { runs, found: shown_by(&found)?.map(|impact| (impact, found)) })
 }
 

@@ -66,6 +66,7 @@ pub(super) struct Search<'a> {
     left: u64,
     runs: u32,
     found: Option<(Rank, Capsule)>,
+    stop: &'a dyn Fn() -> bool,
 }
 
 /// Returns the safety properties that a run broke without failing, in order.
@@ -74,11 +75,11 @@ fn breaches(outcome: &Outcome) -> Vec<&Violation> {
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn new(capsule: &'a Capsule, meter: Meter, budget: u64) -> Self {
+    pub(super) fn new(capsule: &'a Capsule, meter: Meter, budget: u64, stop: &'a dyn Fn() -> bool) -> Self {
         let rule = Some(capsule.violation.signature());
         let lead_up = LeadUp { rule, has_fault: false, has_equal_commands: false };
         let candidates = Candidates::new(capsule);
-        Self { capsule, candidates, lead_up, meter, budget, left: budget, runs: 0, found: None }
+        Self { capsule, candidates, lead_up, meter, budget, left: budget, runs: 0, found: None, stop }
     }
 
     /// Returns the number of runs, and the capsule of the most convincing impact, which is not shrunk.
@@ -178,5 +179,8 @@ impl<'a> Search<'a> {
     fn pay(&mut self, outcome: &Outcome) {
         self.runs += 1;
         self.left = self.left.saturating_sub(SET_UP + self.meter.cost(outcome));
+        if (self.stop)() {
+            self.left = 0;
+        }
     }
 }

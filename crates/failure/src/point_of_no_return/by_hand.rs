@@ -72,10 +72,23 @@ pub fn point_of_no_return_by_hand(
     scenario: &Scenario,
     limits: Limits,
 ) -> Result<Option<PointOfNoReturn>, Unavailable> {
-    search(scenario, limits).or_else(Stop::result)
+    by_hand_until(&|| false, scenario, limits)
 }
 
-fn search(scenario: &Scenario, limits: Limits) -> Result<Option<PointOfNoReturn>, Stop> {
+/// Searches as [`point_of_no_return_by_hand`] does, but returns `None` once `stop` holds.
+pub(crate) fn by_hand_until(
+    stop: &dyn Fn() -> bool,
+    scenario: &Scenario,
+    limits: Limits,
+) -> Result<Option<PointOfNoReturn>, Unavailable> {
+    search(stop, scenario, limits).or_else(Stop::result)
+}
+
+fn search(
+    stop: &dyn Fn() -> bool,
+    scenario: &Scenario,
+    limits: Limits,
+) -> Result<Option<PointOfNoReturn>, Stop> {
     if !is_by_hand(scenario) || scenario.steps.len() > STEPS_MAX {
         return Ok(None);
     }
@@ -85,7 +98,7 @@ fn search(scenario: &Scenario, limits: Limits) -> Result<Option<PointOfNoReturn>
     let seeds = (0..BRANCHES_PROOF).map(|_| stream.bits()).collect();
     let events_max = limits.within(scenario).events_max.min(whole.stats.events + EVENTS_MAX);
     let budget = Budget::new(scenario, EXTRA_MAX);
-    let mut branches = Branches { scenario, seeds, budget, limits: Limits { events_max } };
+    let mut branches = Branches { scenario, seeds, budget, limits: Limits { events_max }, stop };
     let mut course: Vec<Moment> = Vec::new();
     let mut places = Vec::new();
     let mut records = 0;
@@ -133,6 +146,7 @@ struct Branches<'a> {
     seeds: Vec<u64>,
     limits: Limits,
     budget: Budget,
+    stop: &'a dyn Fn() -> bool,
 }
 
 impl Branches<'_> {
@@ -160,6 +174,9 @@ impl Branches<'_> {
         let cut = self.cut(place.step, more);
         let mut failed = 0;
         for next in self.seeds.iter().take(of as usize) {
+            if (self.stop)() {
+                return Err(Stop::OverBudget);
+            }
             let reseed = Reseed { after: place.records, next: *next };
             let outcome = Run::unchecked(&cut).limits(self.limits).reseed(reseed).run()?;
             self.budget.pay(&outcome)?;

@@ -11,6 +11,7 @@
 
 mod by_hand;
 
+pub(crate) use by_hand::by_hand_until;
 pub use by_hand::{is_by_hand, point_of_no_return_by_hand};
 pub use seaworthy_view::{Moment, PointOfNoReturn};
 

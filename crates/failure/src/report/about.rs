@@ -1,7 +1,9 @@
 //! The heading of an HTML report.
 
 use super::warnings::{Sentences, below_verdict};
-use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
+use crate::point_of_no_return::{
+    by_hand_until, is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return,
+};
 use crate::words::full_seed_of;
 use seaworthy_outcome::{Outcome, Verdict};
 use seaworthy_record::record::Record;
@@ -91,28 +93,44 @@ impl Likelihood {
     ///
     /// If the scenario names a node or an injected bug that this build does not have.
     pub fn of(scenario: &Scenario, outcome: &Outcome, limits: Limits) -> Result<Self, Unavailable> {
-        let found = match outcome.violation() {
-            None => None,
-            Some(_) if outcome.lacks_verdict() => None,
-            Some(_) if is_by_hand(scenario) => point_of_no_return_by_hand(
-                &Scenario { seed: Seed(outcome.seed), ..scenario.clone() },
-                limits,
-            )?,
-            Some(_) => quick_point_of_no_return(scenario, outcome, limits)?,
-        };
-        let Some(found) = found else { return Ok(Self::default()) };
-        let mut lines = Vec::new();
-        Run::unchecked(scenario).seed(outcome.seed).limits(limits).observer(&mut lines).run()?;
-        Ok(Self { point_of_no_return: since(scenario.nodes, &lines, &found), curve: curve(&found) })
+        if is_by_hand(scenario) {
+            return Self::of_steps(scenario, outcome, limits, &|| false);
+        }
+        if outcome.violation().is_none() || outcome.lacks_verdict() {
+            return Ok(Self::default());
+        }
+        Self::from_point(quick_point_of_no_return(scenario, outcome, limits)?, scenario, outcome, limits)
     }
 
-    /// Like [`Self::of`], but measures only a run that is written step by step.
+    /// Like [`Self::of`], but measures only a run that is written step by step, and gives up once `stop`
+    /// holds.
     ///
     /// # Errors
     ///
     /// If the scenario names a node or an injected bug that this build does not have.
-    pub fn of_steps(scenario: &Scenario, outcome: &Outcome, limits: Limits) -> Result<Self, Unavailable> {
-        if is_by_hand(scenario) { Self::of(scenario, outcome, limits) } else { Ok(Self::default()) }
+    pub fn of_steps(
+        scenario: &Scenario,
+        outcome: &Outcome,
+        limits: Limits,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<Self, Unavailable> {
+        if outcome.violation().is_none() || outcome.lacks_verdict() {
+            return Ok(Self::default());
+        }
+        let seeded = Scenario { seed: Seed(outcome.seed), ..scenario.clone() };
+        Self::from_point(by_hand_until(stop, &seeded, limits)?, scenario, outcome, limits)
+    }
+
+    fn from_point(
+        found: Option<PointOfNoReturn>,
+        scenario: &Scenario,
+        outcome: &Outcome,
+        limits: Limits,
+    ) -> Result<Self, Unavailable> {
+        let Some(found) = found else { return Ok(Self::default()) };
+        let mut lines = Vec::new();
+        Run::unchecked(scenario).seed(outcome.seed).limits(limits).observer(&mut lines).run()?;
+        Ok(Self { point_of_no_return: since(scenario.nodes, &lines, &found), curve: curve(&found) })
     }
 
     /// Returns the heading for the run that was measured.

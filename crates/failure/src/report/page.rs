@@ -4,6 +4,7 @@ use super::Likelihood;
 use super::logs::{logs_of, write_logs};
 use crate::capsule::{self, Capsule, KeepError};
 use crate::recordings::Recordings;
+use crate::shrink::IsStopped;
 use seaworthy_outcome::Outcome;
 use seaworthy_runner::build::disks::beginnings;
 use seaworthy_runner::{Limits, Unavailable};
@@ -12,6 +13,7 @@ use seaworthy_view::{About, Keeper, Kept};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// The most records kept for drawing, to bound memory: the last ones, which lead up to a failure.
 pub const KEPT_MAX: usize = 1_000_000;
@@ -53,12 +55,22 @@ pub fn shown_run(capsule: &Capsule) -> Scenario {
 }
 
 /// What the report of a capsule says that the capsule does not.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Heading {
     /// The command that replays the capsule.
     pub replay: String,
     /// A warning about the command that has found it.
     pub warning: Option<String>,
+    /// Ends the search for the point of no return, which the report then lacks.
+    pub stop: IsStopped,
+}
+
+impl Heading {
+    /// Returns a heading with only the command that replays the capsule.
+    #[must_use]
+    pub fn new(replay: String) -> Self {
+        Self { replay, warning: None, stop: Arc::new(|| false) }
+    }
 }
 
 /// Writes the report of a capsule next to it, and returns its path; none if the run is too long to look at.
@@ -84,9 +96,9 @@ pub fn next_to(
     }
 
     // A campaign writes many reports, so it does not wait for the branches of a whole run.
-    let likelihood = Likelihood::of_steps(&shown, &outcome, capsule.limits()).map_err(unknown)?;
+    let Heading { replay, warning, stop } = heading;
+    let likelihood = Likelihood::of_steps(&shown, &outcome, capsule.limits(), &*stop).map_err(unknown)?;
 
-    let Heading { replay, warning } = heading;
     let mut about =
         About { is_minimal: capsule.reproduction.is_some(), ..likelihood.about(&shown, &outcome, replay) };
     about.warnings.extend(warning);

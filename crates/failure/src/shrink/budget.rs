@@ -19,7 +19,7 @@ pub const EVENTS_MAX: u64 = 8_000_000;
 pub(super) const SHARE: u64 = EVENTS_MAX / 20;
 
 /// Returns whether the user wants the best result so far.
-pub(crate) type IsStopped = Arc<dyn Fn() -> bool + Send + Sync>;
+pub type IsStopped = Arc<dyn Fn() -> bool + Send + Sync>;
 
 /// What a shrink has spent, and what its current pass may still spend.
 pub(super) struct Budget {

@@ -31,7 +31,7 @@ mod sequential;
 mod simplify;
 mod small_clusters;
 
-pub use budget::{EVENTS_MAX, REPLAYS_MAX};
+pub use budget::{EVENTS_MAX, IsStopped, REPLAYS_MAX};
 pub(crate) use lead_up::LeadUp;
 pub use opaque::RUNS_MAX as SERVER_RUNS_MAX;
 pub(crate) use plan::is_set_up;
@@ -157,7 +157,7 @@ pub fn shrink_with_progress(
 /// Shrinks as [`shrink_with_progress`] does, with a budget of at most `events`, which `stop` ends.
 pub(crate) fn shrink_within(
     events: u64,
-    stop: budget::IsStopped,
+    stop: IsStopped,
     scenario: &Scenario,
     seed: u64,
     limits: Limits,

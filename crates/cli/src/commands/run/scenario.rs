@@ -69,13 +69,22 @@ impl ScenarioJob<'_> {
 
         let conclusion = if let Some(range) = &args.seeds {
             announce(scenario, &format!("seeds {}..{}", range.0.start, range.0.end), output);
-            let observe = |outcome: &Outcome| observed.add(outcome, subject);
+            let is_printed = args.format == Format::Text && !self.is_brief(output);
+            let mut failures = sweep::PrintedFailures::default();
+            let mut printed = Ok(());
+            let observe = |outcome: &Outcome, output: &mut Output| {
+                observed.add(outcome, subject);
+                if is_printed && printed.is_ok() && outcome.verdict.is_failure() {
+                    printed = failures.add(subject, outcome, &[], output);
+                }
+            };
             seeds::run(&mut sweep, range.0.clone(), args.jobs.count(), observe, output)?;
+            printed?;
             self.check_idle_steps(&mut sweep, &mut observed, output)?;
             let conclusion = self.conclude(&sweep, &observed);
             totals.documents.extend(sweep::json(&sweep, &conclusion, &range.0));
-            if args.format == Format::Text && !self.is_brief(output) {
-                sweep::print(&sweep, &conclusion, !self.is_list, output)?;
+            if is_printed {
+                sweep::print(&sweep, failures, &conclusion, !self.is_list, output)?;
             }
             conclusion
         } else {

@@ -7,7 +7,7 @@ use crate::terminal::output::{Output, print_result};
 use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_campaign::results::FailedRun;
-use seaworthy_campaign::{Accepted, IdleFinding, Sweep};
+use seaworthy_campaign::{Accepted, IdleFinding, SHOWN_MAX, Sweep};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
@@ -109,15 +109,45 @@ pub(super) fn row(sweep: &Sweep<'_>) -> String {
 
 /// Returns the verdict of a run that has not passed, with the lines that explain and debug it.
 pub(super) fn example(sweep: &Sweep<'_>, outcome: &Outcome, output: &Output) -> String {
-    let is_further = sweep.further.as_ref().is_some_and(|further| further.seed == outcome.seed);
-    let notes = Vec::from_iter(is_further.then(|| IdleFinding::WHY_FURTHER.to_string()));
-    verdict_with_tools(sweep.subject, outcome, &notes, output)
+    verdict_with_tools(sweep.subject, outcome, &notes_on(sweep, outcome), output)
 }
 
-/// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns
-/// the whole command.
+/// Returns why a run was made, if it has a further seed.
+fn notes_on(sweep: &Sweep<'_>, outcome: &Outcome) -> Vec<String> {
+    let is_further = sweep.further.as_ref().is_some_and(|further| further.seed == outcome.seed);
+    Vec::from_iter(is_further.then(|| IdleFinding::WHY_FURTHER.to_string()))
+}
+
+/// The violated properties of the first failures of a sweep, which are printed while it goes on.
+#[derive(Default)]
+pub(super) struct PrintedFailures(Vec<Option<Property>>);
+
+impl PrintedFailures {
+    /// Prints the next failure if it is one of the first few. Without `--verbose`, one for each property is
+    /// enough to begin with.
+    pub(super) fn add(
+        &mut self,
+        subject: &Subject,
+        outcome: &Outcome,
+        notes: &[String],
+        output: &mut Output,
+    ) -> std::io::Result<()> {
+        if self.0.len() >= SHOWN_MAX {
+            return Ok(());
+        }
+        let property = outcome.violation().map(|violation| violation.property);
+        if output.verbose || !self.0.contains(&property) {
+            print_result(&verdict_with_tools(subject, outcome, notes, output), true, output)?;
+        }
+        self.0.push(property);
+        Ok(())
+    }
+}
+
+/// Prints the runs that `printed` lacks, and the sums. `is_last` adds what concerns the whole command.
 pub(super) fn print(
     sweep: &Sweep<'_>,
+    mut printed: PrintedFailures,
     conclusion: &Conclusion,
     is_last: bool,
     output: &mut Output,
@@ -127,13 +157,8 @@ pub(super) fn print(
         return Ok(());
     }
 
-    // One run for each property is enough to begin with.
-    let property = |outcome: &Outcome| outcome.violation().map(|violation| violation.property);
-    for (index, outcome) in sweep.failures.iter().enumerate() {
-        if output.verbose || sweep.failures[..index].iter().all(|other| property(other) != property(outcome))
-        {
-            print_result(&example(sweep, outcome, output), true, output)?;
-        }
+    for outcome in sweep.failures.iter().skip(printed.0.len()) {
+        printed.add(subject, outcome, &notes_on(sweep, outcome), output)?;
     }
 
     for kind in &sweep.without_verdict {

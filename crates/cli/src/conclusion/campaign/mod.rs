@@ -86,7 +86,7 @@ pub(crate) struct CampaignConclusion<'a> {
 }
 
 impl<'a> CampaignConclusion<'a> {
-    /// Saves and shrinks the failures of a campaign, and concludes it.
+    /// Replays the failures of a campaign, and concludes it. Shrinking them later cannot change the verdict.
     pub(crate) fn of(
         searched: Searched<'a>,
         examination: &Examination<'a>,

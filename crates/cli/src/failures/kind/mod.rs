@@ -1,7 +1,8 @@
 //! The kinds of failure of a campaign: replays and saves the shortest run of each, and then shrinks it.
 //!
-//! Every kind is saved before the first is shrunk, because the program may be killed meanwhile. A kind of run
-//! without a verdict takes the same path, but is not shrunk.
+//! The replays decide the verdict. The later stages only add to it, so the report calls them one by one, and
+//! prints what each has found. Every kind is saved before the first is shrunk, because the program may be
+//! killed meanwhile. A kind of run without a verdict takes the same path, but is not shrunk.
 
 mod shrinking;
 
@@ -60,8 +61,8 @@ pub(crate) struct FailureKind<'a> {
     minimal: Option<Box<FailedRun>>,
     /// The result of its minimal reproduction.
     pub(crate) minimal_outcome: Option<Outcome>,
-    /// Whether its finding belongs after the minimal reproduction, which has other nodes and indexes.
-    pub(crate) defers_finding: bool,
+    /// Whether the rest of its report waits for a shrink.
+    pub(crate) waits_for_shrink: bool,
     /// Whether it also occurs without the injected bug, which its capsule therefore lacks.
     pub(crate) needs_no_bug: bool,
     /// The result of the search for its client-visible impact, if there was one.
@@ -83,7 +84,7 @@ impl<'a> FailureKind<'a> {
             saved: None,
             minimal: None,
             minimal_outcome: None,
-            defers_finding: false,
+            waits_for_shrink: false,
             needs_no_bug: false,
             impact: None,
         }
@@ -107,6 +108,12 @@ impl<'a> FailureKind<'a> {
     /// Returns the minimal reproduction, if reports describe it. A failed step is best described by its file.
     pub(crate) fn shrunk(&self) -> Option<&MinimalReproduction> {
         self.saved.as_ref()?.capsule.reproduction.as_ref().filter(|it| !it.violation.is_failed_step())
+    }
+
+    /// Returns whether its finding belongs after the minimal reproduction, which has other nodes and indexes.
+    pub(crate) fn defers_finding(&self) -> bool {
+        let violation = self.replayed.as_ref().and_then(|run| run.outcome.violation());
+        self.waits_for_shrink && violation.is_some_and(|it| !it.is_failed_step())
     }
 
     /// Returns the entry that would accept the failure.
@@ -156,7 +163,7 @@ impl<'a> FailureKind<'a> {
 }
 
 impl<'a> Examination<'a> {
-    /// Returns a kind for each group. The first [`KINDS_EXAMINED_MAX`] are replayed, saved and shrunk.
+    /// Returns a kind for each group. The first [`KINDS_EXAMINED_MAX`] are replayed.
     pub(crate) fn kinds(
         &self,
         groups: Vec<Group<'a>>,
@@ -166,19 +173,10 @@ impl<'a> Examination<'a> {
         let recorded = |group| FailureKind::recorded(group, self.replay, self.accepted);
         let mut kinds = Vec::from_iter(groups.into_iter().map(recorded));
 
-        let mut capsules = Vec::new();
         for kind in kinds.iter_mut().take(KINDS_EXAMINED_MAX) {
             self.replay(kind, campaign, output)?;
-            capsules.push(self.save(kind, output)?);
-        }
-
-        let mut shrinks_left = kinds.iter().take(capsules.len()).filter(|it| it.is_worth_shrinking()).count();
-        for (kind, saved) in kinds.iter_mut().zip(capsules) {
-            if let Some(saved) = saved {
-                self.for_first_of(shrinks_left).shrink(kind, saved, output)?;
-            }
-            shrinks_left -= usize::from(kind.is_worth_shrinking());
-            kind.inspection_lines = self.inspection_lines(kind);
+            let has_violation = kind.replayed.as_ref().is_some_and(|run| run.outcome.violation().is_some());
+            kind.waits_for_shrink = has_violation && !self.args.no_capsule && self.shrinks(kind);
         }
         Ok(kinds)
     }
@@ -220,7 +218,7 @@ impl<'a> Examination<'a> {
     }
 
     /// Saves the whole run. Names its file at once if the report has to wait for a shrink.
-    fn save(&self, kind: &FailureKind<'_>, output: &mut Output) -> Result<Option<Saved>, Failure> {
+    pub(crate) fn save(&self, kind: &FailureKind<'_>, output: &mut Output) -> Result<Option<Saved>, Failure> {
         let Some(run) = &kind.replayed else { return Ok(None) };
         // After a signal, a run that is too long to be recorded gets no capsule.
         let _watching = self.stop.is_set().then(|| self.stop.watch(&run.scenario));
@@ -235,6 +233,7 @@ impl<'a> Examination<'a> {
         Ok(saved)
     }
 
+    /// Returns the lines that explain and debug a kind of failure, from its capsule if it has one.
     fn inspection_lines(&self, kind: &FailureKind<'_>) -> Vec<String> {
         let Some(run) = kind.replayed.as_ref().filter(|run| run.repeats) else { return Vec::new() };
         let capsule = kind.saved.as_ref().and_then(|saved| saved.path.as_deref());

@@ -2,7 +2,7 @@
 
 use super::{Examination, FailureKind};
 use crate::Failure;
-use crate::failures::impact::{self, Impact};
+use crate::failures::impact;
 use crate::failures::saving::{self, SavedCapsule};
 use crate::failures::shrinking::shrink_until;
 use crate::terminal::output::Output;
@@ -13,6 +13,7 @@ use seaworthy_failure::report::page;
 use seaworthy_failure::save::{self, Destination, Saved};
 use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
+use std::sync::Arc;
 
 /// The result of a shrink, besides the capsule.
 struct Shrunk {
@@ -31,7 +32,7 @@ impl Examination<'_> {
     }
 
     /// Returns the examination for the first of `count` shrinks, which share the time that is left equally.
-    pub(super) fn for_first_of(&self, count: usize) -> Self {
+    fn for_first_of(&self, count: usize) -> Self {
         let count = u32::try_from(count.max(1)).expect("only a few kinds are examined");
         let deadline = self.deadline.map(|(watch, limit)| {
             let now = watch.elapsed();
@@ -50,8 +51,24 @@ impl Examination<'_> {
         self.wants_shrink(kind) && !self.stop_condition()()
     }
 
-    /// Shrinks a saved capsule, writes it again with its HTML report, and searches for its impact.
-    pub(super) fn shrink(
+    /// Shrinks the first of the kinds that are left, in its share of the time. `saved` is its capsule.
+    pub(crate) fn shrink_first(
+        &self,
+        kinds: &mut [FailureKind<'_>],
+        saved: Option<Saved>,
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        let shrinks_left = kinds.iter().filter(|it| it.is_worth_shrinking()).count();
+        let Some(kind) = kinds.first_mut() else { return Ok(()) };
+        if let Some(saved) = saved {
+            self.for_first_of(shrinks_left).shrink(kind, saved, output)?;
+        }
+        kind.inspection_lines = self.inspection_lines(kind);
+        Ok(())
+    }
+
+    /// Shrinks a saved capsule, and writes it again with its HTML report.
+    fn shrink(
         &self,
         kind: &mut FailureKind<'_>,
         mut saved: Saved,
@@ -67,7 +84,8 @@ impl Examination<'_> {
             if shrinks { self.shrink_capsule(&mut saved.capsule, run, &mut shrunk, output) } else { Ok(()) };
         // An HTML report makes its own run.
         if self.stop.unless_abandoned(result)?.is_some() && run.repeats {
-            let heading = &saving::headings(self.context);
+            let stop = self.stop.clone();
+            let heading = &saving::headings_until(Arc::new(move || stop.is_set()), self.context);
             let destination = Destination { folder: &self.args.capsules, name: None, heading };
             saved = save::write(saved.capsule, &run.recordings, destination);
         }
@@ -80,8 +98,6 @@ impl Examination<'_> {
         if shrunk.is_unfinished {
             self.offer_shrink(&saved, output);
         }
-        kind.defers_finding = shrinks && run.outcome.violation().is_some_and(|it| !it.is_failed_step());
-        kind.impact = if self.shrinks(kind) { self.find_impact(&saved, output)? } else { None };
         kind.minimal = shrunk.minimal;
         kind.saved = Some(saved);
         Ok(())
@@ -131,12 +147,16 @@ impl Examination<'_> {
     }
 
     /// Searches for the client-visible impact of a failure that was saved, unless `--no-harm` is set.
-    fn find_impact(&self, saved: &SavedCapsule, output: &mut Output) -> Result<Option<Impact>, Failure> {
-        let Some(path) = &saved.path else { return Ok(None) };
-        if self.args.no_impact {
-            return Ok(None);
+    pub(crate) fn find_impact(&self, kind: &mut FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
+        let Some(SavedCapsule { capsule, path: Some(path), .. }) = &kind.saved else { return Ok(()) };
+        if self.args.no_impact || !self.shrinks(kind) {
+            return Ok(());
         }
-        let impact = impact::search(path, &saved.capsule, self.context, output);
-        Ok(self.stop.unless_abandoned(impact)?.flatten())
+
+        let stop = self.stop.clone();
+        let impact =
+            impact::search_until(Arc::new(move || stop.is_set()), path, capsule, self.context, output);
+        kind.impact = self.stop.unless_abandoned(impact)?.flatten();
+        Ok(())
     }
 }

@@ -77,7 +77,7 @@ impl FailureKind<'_> {
                     Scenario { implementation: Some(campaign.node().to_string()), ..run.scenario.clone() };
                 let first = report::verdict_lines(&named, &run.outcome).swap_remove(0);
 
-                let replaced = if self.defers_finding {
+                let replaced = if self.defers_finding() {
                     report::verdict_lines(&run.scenario, &run.outcome).len()
                 } else {
                     1
@@ -177,15 +177,45 @@ impl FailureKind<'_> {
     }
 }
 
-/// Prints a kind of failure with its files, its impact, and the entry that would accept it.
+/// The parts of the text about a kind of failure, in the order in which they are known.
+#[derive(Clone, Copy)]
+pub(super) enum Part {
+    /// The verdict with the seed, and the replay line.
+    Verdict,
+    /// The files and the minimal reproduction.
+    Reproduction,
+    /// The impact, and what to do next.
+    Impact,
+}
+
+/// Prints a part of the text about a kind of failure.
 pub(super) fn print(
+    part: Part,
     one: &FailureKind<'_>,
     campaign: &CampaignConclusion<'_>,
     output: &mut Output,
 ) -> io::Result<()> {
-    print_result(&one.text(campaign.results.campaign(), output), true, output)?;
-    print_saved(one, campaign, output)?;
+    match part {
+        Part::Verdict => print_result(&one.text(campaign.results.campaign(), output), true, output),
+        Part::Reproduction => print_saved(one, campaign, output),
+        Part::Impact => print_impact(one, campaign, output),
+    }
+}
 
+/// Repeats the verdict and the replay line on standard error, so that scripts still find each of them once.
+pub(super) fn repeat_verdict(one: &FailureKind<'_>, campaign: &Campaign, output: &mut Output) {
+    let text = one.text(campaign, output);
+    if let Some((verdict, replay)) = text.lines().next().zip(text.lines().last()) {
+        output.info(&format!("{verdict}\n{replay}"));
+    }
+}
+
+/// Prints the impact of a kind of failure, the entry that would accept it, and the lines that inspect it.
+fn print_impact(
+    one: &FailureKind<'_>,
+    campaign: &CampaignConclusion<'_>,
+    output: &mut Output,
+) -> io::Result<()> {
     for line in one.impact.iter().flat_map(impact::lines).chain(one.objections()) {
         output.line(&line)?;
     }
@@ -256,7 +286,7 @@ fn print_saved(
         }
         if let Some(reproduction) = &capsule.reproduction {
             output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
-            if !one.defers_finding {
+            if !one.defers_finding() {
                 print_stalls(one, reproduction.scenario.nodes, output)?;
             }
             if path.is_none() {
@@ -264,7 +294,7 @@ fn print_saved(
             }
         }
     }
-    if one.defers_finding {
+    if one.defers_finding() {
         print_finding(one, output)?;
     }
     if let Some(trial) = one.saved.as_ref().and_then(|saved| saved.capsule.milder_disk()) {

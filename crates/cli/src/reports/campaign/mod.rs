@@ -11,25 +11,35 @@ mod reach;
 pub(super) mod text;
 
 use crate::Failure;
-use crate::args::{Format, ReportOptions};
+use crate::args::Format;
 use crate::conclusion::campaign::CampaignConclusion;
-use crate::context::Context;
+use crate::failures::kind::{Examination, FailureKind, KINDS_EXAMINED_MAX};
 use crate::reports::warnings::print_reason;
 use crate::terminal::output::Output;
+use kind::Part;
+use std::io;
 
 /// At most this many seeds are listed for a kind of failure.
 const SEEDS_SHOWN: usize = 10;
 
-/// Prints and writes each report that the options ask for.
+/// Saves and shrinks the failures, and prints and writes each report that the options ask for. The terminal
+/// gets each result as soon as it is known.
 pub(crate) fn report(
-    campaign: &CampaignConclusion<'_>,
-    args: &ReportOptions,
-    context: &Context,
+    campaign: &mut CampaignConclusion<'_>,
+    examination: &Examination<'_>,
     output: &mut Output,
-) -> std::io::Result<()> {
+) -> Result<(), Failure> {
+    let Examination { args, context, .. } = *examination;
     match args.format {
-        Format::Text => text::print(campaign, output)?,
-        Format::Json => context.print_json(json::document(campaign), output)?,
+        Format::Text => {
+            text::print_beginning(campaign, output)?;
+            examine(campaign, examination, output, kind::print)?;
+            text::print_end(campaign, output)?;
+        }
+        Format::Json => {
+            examine(campaign, examination, output, |_, _, _, _| Ok(()))?;
+            context.print_json(json::document(campaign), output)?;
+        }
     }
 
     if let Some(path) = &args.junit {
@@ -47,5 +57,35 @@ pub(crate) fn report(
     }
 
     print_reason(&campaign.conclusion, output);
+    Ok(())
+}
+
+/// Saves each kind of failure. Then shrinks each, and searches for its impact. `print` gets each part of a
+/// kind's report when that is ready.
+fn examine(
+    campaign: &mut CampaignConclusion<'_>,
+    examination: &Examination<'_>,
+    output: &mut Output,
+    print: fn(Part, &FailureKind<'_>, &CampaignConclusion<'_>, &mut Output) -> io::Result<()>,
+) -> Result<(), Failure> {
+    let count = campaign.kinds.len().min(KINDS_EXAMINED_MAX);
+    // A capsule takes another run, so the first verdict does not wait for one.
+    if let Some(first) = campaign.kinds.first() {
+        print(Part::Verdict, first, campaign, output)?;
+    }
+    let mut capsules = Vec::new();
+    for kind in &campaign.kinds[..count] {
+        capsules.push(examination.save(kind, output)?);
+    }
+
+    for (index, saved) in capsules.into_iter().enumerate() {
+        if index > 0 {
+            print(Part::Verdict, &campaign.kinds[index], campaign, output)?;
+        }
+        examination.shrink_first(&mut campaign.kinds[index..count], saved, output)?;
+        print(Part::Reproduction, &campaign.kinds[index], campaign, output)?;
+        examination.find_impact(&mut campaign.kinds[index], output)?;
+        print(Part::Impact, &campaign.kinds[index], campaign, output)?;
+    }
     Ok(())
 }

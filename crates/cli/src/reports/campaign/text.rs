@@ -16,13 +16,14 @@ use seaworthy_record::text::escaped;
 use seaworthy_scenario::Expect;
 use std::io;
 
-pub(super) fn print(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {
+/// Prints all that comes before the kinds of failure. Without any, that is the whole report.
+pub(super) fn print_beginning(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {
     if let Some(compared) = &campaign.compared {
         compared.print(&campaign.replay, output)?;
     }
 
     if !campaign.kinds.is_empty() {
-        print_failures(campaign, output)
+        print_notes(campaign, output)
     } else if let Some(idle) = &campaign.idle {
         print_idle(campaign, idle, output)
     } else if campaign.results.runs() == 0 {
@@ -48,9 +49,9 @@ pub(in crate::reports) fn warning_lines(campaign: &CampaignConclusion<'_>, is_ve
     lines
 }
 
-/// Prints the warnings, and then the failures, which are the last lines on the screen.
-fn print_failures(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {
-    let CampaignConclusion { tally, results, kinds, .. } = campaign;
+/// Prints the warnings of a campaign with failures, so that those are the last lines on the screen.
+fn print_notes(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {
+    let CampaignConclusion { tally, results, .. } = campaign;
     if tally.runs > 0 {
         output.detail(&format!("in the {} that passed:\n{}", counted(tally.runs, "run"), tally.text()));
     }
@@ -67,12 +68,19 @@ fn print_failures(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io:
     for note in notes {
         output.line(&note)?;
     }
+    Ok(())
+}
 
-    for one in kinds.iter().take(KINDS_EXAMINED_MAX) {
-        kind::print(one, campaign, output)?;
-    }
+/// Prints what comes after the kinds of failure. The last lines say what has failed, and how to replay it.
+pub(super) fn print_end(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {
     print_totals(campaign, output)?;
-    print_overview(campaign, output)
+    print_overview(campaign, output)?;
+    if let [one] = campaign.failures()[..]
+        && one.waits_for_shrink
+    {
+        kind::repeat_verdict(one, campaign.results.campaign(), output);
+    }
+    Ok(())
 }
 
 /// Prints the warnings, and then the steps that fail the scenario or the run of a further seed.
