@@ -242,10 +242,15 @@ pub(crate) fn warn(line: &str) {
 
 /// Does the same, with indented lines below. One write keeps them together while other tests print.
 pub(crate) fn warn_with_details(line: &str, details: &[String]) {
+    warn_with_lines(line, &Vec::from_iter(details.iter().map(|detail| format!("  {detail}"))));
+}
+
+/// Does the same, with lines that are not indented, such as a verdict and its replay line.
+pub(super) fn warn_with_lines(heading: &str, lines: &[String]) {
     let test = test_path().unwrap_or_else(|| "seaworthy".to_string());
-    let mut text = escaped(&format!("{test}: {line}")) + "\n";
-    for detail in details {
-        text += &format!("  {}\n", escaped(detail));
+    let mut text = escaped(&format!("{test}: {heading}")) + "\n";
+    for line in lines {
+        text += &format!("{}\n", escaped(line));
     }
     // A closed pipe must not fail the test.
     drop(std::io::stderr().write_all(text.as_bytes()));

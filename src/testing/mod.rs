@@ -45,7 +45,6 @@ mod folder;
 pub(crate) mod idle;
 pub(crate) mod inspection;
 pub(crate) mod machine;
-mod notice;
 #[cfg(feature = "servers")]
 mod own_test;
 pub(crate) mod replay;

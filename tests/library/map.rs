@@ -5,7 +5,7 @@ use seaworthy::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 pub(crate) const CORRECT: u8 = 0;
 /// Each change is stamped with the current second.
@@ -28,8 +28,6 @@ pub(crate) const STALE_CACHE: u8 = 8;
 pub(crate) const RETRY_PANICS: u8 = 9;
 /// A snapshot cannot be installed over a key.
 pub(crate) const INSTALL_PANICS: u8 = 10;
-/// As `LIMIT`, but each command takes a while.
-pub(crate) const SLOW: u8 = 11;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Op {
@@ -75,12 +73,10 @@ impl<const BUG: u8> Machine for Map<BUG> {
     }
 
     fn apply(&mut self, op: &Op) -> Option<u64> {
-        match BUG {
-            CLOCK => self.changed_at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs(),
-            SLOW => std::thread::sleep(Duration::from_millis(20)),
-            _ => {}
+        if BUG == CLOCK {
+            self.changed_at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs();
         }
-        if let (LIMIT | SLOW, Op::Put(key, value)) = (BUG, op) {
+        if let (LIMIT, Op::Put(key, value)) = (BUG, op) {
             // The message changes while the values shrink.
             let name = ["north", "east", "south", "west"][usize::from(*key)];
             assert!(*value <= 1_000, "too large for {name}");

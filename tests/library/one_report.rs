@@ -35,9 +35,6 @@ mod inner {
         fn violation(seed in seeds(), ops in vec(ops(), 0..20)) { drive::<LIMIT>(seed, ops) }
 
         #[test]
-        fn slow_violation(seed in seeds(), ops in vec(ops(), 0..4)) { drive::<SLOW>(seed, ops) }
-
-        #[test]
         fn passing(seed in seeds()) { drive::<CORRECT>(seed, Vec::new()) }
 
         #[test]
@@ -56,7 +53,7 @@ mod inner {
         fn late_search(scenario in runs::<MERGE>()) { check(&scenario)?; }
 
         #[test]
-        fn slow_search(scenario in runs::<SLOW>()) { check(&scenario)?; }
+        fn search(scenario in runs::<LIMIT>()) { check(&scenario)?; }
     }
 }
 
@@ -85,8 +82,9 @@ fn a_failure_has_one_short_report_for_the_minimal_input_and_its_replay_says_so()
     {
         let first = output(test, "");
         assert_has(&first, &[part]);
-        assert!(first.lines().count() < 55, "{first}");
-        assert_eq!(first.matches("seed 0x").count(), 1, "{first}");
+        let (_, captured) = first.split_once("running 1 test").unwrap();
+        assert!(captured.lines().count() < 55, "{first}");
+        assert_eq!(captured.matches("seed 0x").count(), 1, "{first}");
         assert!(!first.contains("test result: ok") && !first.contains("reproduced"), "{first}");
 
         assert_has(&output(test, line(&first, "replay: ")), &[part, "reproduced the failure"]);
@@ -121,12 +119,13 @@ fn the_panic_of_a_property_test_names_the_property() {
 
 #[test]
 #[ignore = "slow"]
-fn a_long_shrink_names_the_failure_and_its_seed_first() {
-    for test in ["slow_search", "slow_violation"] {
+fn the_verdict_and_the_replay_line_come_before_the_shrink() {
+    for test in ["search", "violation"] {
         // Only what is printed past the harness comes before its first line.
         let output = output(test, "");
-        let (early, _) = output.split_once("running 1 test").unwrap();
-        assert_has(early, &["no_panic", "shrinks", "replay: SEAWORTHY_SEED=0x"]);
+        let (early, late) = output.split_once("running 1 test").unwrap();
+        assert_has(early, &["shrinks", "\nFAIL no_panic", "\nreplay: SEAWORTHY_SEED=0x"]);
+        assert_eq!(line(early, "replay: "), line(late, "replay: "));
     }
 }
 

@@ -195,8 +195,8 @@ fn under_a_time_limit_the_line_comes_before_shrinking() {
             .unwrap();
 
         let printed = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
-        let (early, late) = printed.split_once("FAIL state_machine_safety").expect(&printed);
-        assert_has(early, &["found a violation of state_machine_safety, and shrinks it"]);
+        let (early, late) = printed.split_once("running 1 test").expect(&printed);
+        assert_has(early, &["found a failure, and shrinks it\nFAIL state_machine_safety", "\nexplain: "]);
         assert_eq!(line(early, "replay: "), line(late, "replay: "));
     }
 }

@@ -8,11 +8,10 @@
 
 #![expect(clippy::print_stderr, reason = "the harness shows this only if the test fails")]
 
-use crate::testing::RunningTest;
 use crate::testing::case::TestCase;
 use crate::testing::failure::{FOLDER, Failure};
-use crate::testing::notice::Notice;
 use crate::testing::replay::{RunNumber, Source};
+use crate::testing::{RunningTest, environment};
 use core::panic::Location;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::clipped;
@@ -45,8 +44,8 @@ pub(super) enum Cause {
 /// The failures of proptest's current case.
 #[derive(Default)]
 pub(in crate::testing) struct CaseFailures {
-    /// The replay line and the notice of the first failure, which a replay meets too.
-    first: Option<(String, Notice)>,
+    /// The replay line of the first failure, which a replay meets too.
+    first: Option<String>,
     #[cfg_attr(not(feature = "strategy"), expect(dead_code, reason = "only proptest has cases"))]
     last: Option<(DrivenRun, Cause)>,
     /// Whether a cluster has failed in the current run of the test. Its panic then drops the other clusters.
@@ -135,18 +134,18 @@ impl DrivenRun {
         RunningTest::with(|test| test.failed_cluster.replace(Some(self.started_at))) == Some(self.started_at)
     }
 
-    /// Makes this the failure that its case reports. Returns the replay line.
+    /// Makes this the failure that its case reports, and prints it at once if it is the first. Returns the
+    /// replay line.
     fn defer(self, case: CaseFailures, cause: Cause) -> String {
         sim_core::mute_panics(true);
-        let (replay, notice) = case.first.unwrap_or_else(|| {
+        let replay = case.first.unwrap_or_else(|| {
             let replay = self.replay_line(&cause);
-            let heading = "proptest has found a failure, and shrinks its input".to_string();
-            let lines = vec![heading, format!("  {}", cause.summary()), format!("replay: {replay}")];
-            let notice = Notice::new(&self.scenario, lines);
-            (replay, notice)
+            let lines = [cause.summary(), format!("replay: {replay}")];
+            environment::warn_with_lines("proptest has found a failure, and shrinks its input", &lines);
+            replay
         });
 
-        let first = Some((replay.clone(), notice));
+        let first = Some(replay.clone());
         CaseFailures { first, last: Some((self, cause)), has_run_failed: true }.put_back();
         replay
     }
@@ -217,12 +216,9 @@ impl OpenCase {
         new
     }
 
-    /// Notes that the test runs again, and names the first failure if its shrinking takes long.
+    /// Notes that the test runs again.
     pub(crate) fn begin_run(&self) {
-        let Some(mut case) = CaseFailures::take() else { return };
-        if let Some((_, notice)) = &mut case.first {
-            notice.print_if_due();
-        }
+        let Some(case) = CaseFailures::take() else { return };
         CaseFailures { has_run_failed: false, ..case }.put_back();
     }
 }

@@ -5,15 +5,13 @@
 use super::{Failure, PROGRESS_EVERY};
 use crate::testing::environment;
 use crate::testing::explanation::{ExplainedRun, is_between_replicas};
-use crate::testing::notice::Notice;
-use core::cell::RefCell;
 use core::time::Duration;
 use seaworthy_failure::capsule::{self, Capsule};
 use seaworthy_failure::report::{self, page};
 use seaworthy_failure::shrink::{EVENTS_MAX, Progress};
 use seaworthy_outcome::Outcome;
 use seaworthy_runner::Unavailable;
-use std::rc::Rc;
+use seaworthy_runner::build::abilities;
 use std::time::Instant;
 
 /// The most attempts to repeat the failure of code that is not deterministic.
@@ -65,7 +63,7 @@ impl Failure<'_> {
 
     /// Shrinks a capsule. Returns whether its run is the same each time.
     fn shrink(&self, capsule: &mut Capsule, outcome: &Outcome) -> Result<bool, Unavailable> {
-        let notice = Rc::new(RefCell::new(self.notice(capsule, outcome)));
+        self.print_verdict(capsule, outcome);
         let runs_max = capsule.shrinking_runs_max();
         if let Some(runs) = runs_max {
             let variable = environment::SHRINK;
@@ -77,7 +75,6 @@ impl Failure<'_> {
         for _ in 0..if is_of_machine { REPEATS } else { 1 } {
             is_steady =
                 is_steady && self.recordings.run(self.scenario, self.limits)?.digest == outcome.digest;
-            notice.borrow_mut().print_if_due();
         }
 
         let deadline = (is_of_machine && !is_steady).then(|| Instant::now() + UNSTEADY_TIME);
@@ -85,9 +82,7 @@ impl Failure<'_> {
         let may_vary = deadline.is_some() || is_between_replicas(&capsule.violation);
         // A shrink ends at once if its first run fails in another way.
         for _ in 0..if may_vary { ATTEMPTS_MAX } else { 1 } {
-            let notice = Rc::clone(&notice);
             let print = move |progress: Progress| {
-                notice.borrow_mut().print_if_due();
                 if runs_max.is_some() && progress.candidates.is_multiple_of(PROGRESS_EVERY) {
                     environment::warn(&progress.line(runs_max));
                 }
@@ -99,20 +94,22 @@ impl Failure<'_> {
         Ok(is_steady)
     }
 
-    /// Writes the capsule as it is, and returns the notice with which an interrupted shrink loses nothing.
-    fn notice(&self, capsule: &Capsule, outcome: &Outcome) -> Notice {
+    /// Writes the capsule as it is, and prints the verdict past the harness. An interrupted shrink then loses
+    /// nothing.
+    fn print_verdict(&self, capsule: &Capsule, outcome: &Outcome) {
         // The complete message reports a failed write.
         drop(capsule::keep(self.folder, capsule).and_then(|path| capsule::store_files(self.scenario, &path)));
 
         let violation = &capsule.violation;
-        let mut lines = vec![format!("found a violation of {}, and shrinks it", violation.property)];
-        if Notice::is_urgent(self.scenario) {
+        let mut lines = vec![self.heading(violation)];
+        // The report may come much later, or never.
+        if environment::may_time_out() || abilities(self.scenario).is_costly {
             lines.extend(report::finding(violation));
             lines.extend(self.offers_for_file(&self.folder.join(capsule.file_name()), outcome));
         } else {
             lines.push(format!("  {}", report::clipped(violation.first_line().trim_end_matches(':'))));
         }
         lines.push(format!("replay: {}", self.replay_of(capsule)));
-        Notice::new(self.scenario, lines)
+        environment::warn_with_lines("found a failure, and shrinks it", &lines);
     }
 }
