@@ -113,8 +113,8 @@ fn search(
         let (stopped, after) = branches.up_to(step, records)?;
         let Some(after) = after.filter(|after| after.number < violation.record) else { continue };
         records = stopped.records;
-        let place = BranchPoint { step, records, after };
-        course.push(branches.moment(place, BRANCHES)?);
+        let place = BranchPoint { step, records };
+        course.push(branches.extended(Moment { after, failed: 0, of: 0 }, place, BRANCHES)?);
         places.push(place);
         if abilities.is_costly && branches.budget.spent / places.len() as u64 * moments_in_all > EXTRA_MAX {
             return Ok(None);
@@ -124,10 +124,11 @@ fn search(
     let mut first_all_fail =
         course.iter().rposition(|moment| moment.failed < moment.of).map_or(0, |passing| passing + 1);
     while let Some(place) = places.get(first_all_fail) {
-        let proof = branches.moment(*place, BRANCHES_PROOF)?;
+        let proof = branches.extended(course[first_all_fail], *place, BRANCHES_PROOF)?;
         if proof.failed == proof.of {
-            let before =
-                first_all_fail.checked_sub(1).map(|passing| branches.moment(places[passing], BRANCHES_PROOF));
+            let before = first_all_fail
+                .checked_sub(1)
+                .map(|passing| branches.extended(course[passing], places[passing], BRANCHES_PROOF));
             return Ok(Some(PointOfNoReturn { course, since: Some(proof), before: before.transpose()? }));
         }
         first_all_fail += 1;
@@ -167,13 +168,14 @@ impl Branches<'_> {
         Ok((outcome, first.event.or(first.any)))
     }
 
-    fn moment(&mut self, place: BranchPoint, of: u32) -> Result<Moment, Stop> {
+    /// Runs the branches that a sample lacks, until it has `of`.
+    fn extended(&mut self, sample: Moment, place: BranchPoint, of: u32) -> Result<Moment, Stop> {
         let mut more: Vec<Step> = document(RELEASE_ALL).expect("these are steps");
         let longest = self.scenario.raft.election_timeout.1;
         more.push(Step::Sleep(Sleep::For(Span::from_nanos(longest.nanos().saturating_mul(TIMEOUTS)))));
         let cut = self.cut(place.step, more);
-        let mut failed = 0;
-        for next in self.seeds.iter().take(of as usize) {
+        let mut failed = sample.failed;
+        for next in &self.seeds[sample.of as usize..of as usize] {
             if (self.stop)() {
                 return Err(Stop::OverBudget);
             }
@@ -182,7 +184,7 @@ impl Branches<'_> {
             self.budget.pay(&outcome)?;
             failed += u32::from(outcome.violations.iter().any(counts));
         }
-        Ok(Moment { after: place.after, failed, of })
+        Ok(Moment { failed, of, ..sample })
     }
 }
 
@@ -191,5 +193,4 @@ impl Branches<'_> {
 struct BranchPoint {
     step: usize,
     records: u64,
-    after: Stamp,
 }

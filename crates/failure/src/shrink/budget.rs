@@ -83,9 +83,15 @@ impl Budget {
 
     /// Counts the run that has just ended.
     pub(super) fn pay(&mut self, outcome: &Outcome) {
+        let cost = SET_UP + self.meter.cost(outcome);
+        self.pay_cost(cost);
+    }
+
+    /// Counts a run whose cost is known.
+    pub(super) const fn pay_cost(&mut self, cost: u64) {
         self.runs += 1;
         self.idle += 1;
-        self.events += SET_UP + self.meter.cost(outcome);
+        self.events += cost;
     }
 
     /// Returns the events that are still allowed.

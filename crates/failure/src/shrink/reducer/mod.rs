@@ -4,6 +4,7 @@
 //! The reducer then returns the steps that really ran, which are often fewer than those of the candidate.
 
 mod cause;
+mod passed;
 
 pub(super) use cause::Cause;
 
@@ -14,6 +15,7 @@ use super::plan::{self, Form, Plan, since_begin};
 use super::{DiskTrial, Progress, Recorded, Size};
 use crate::determinism;
 use crate::recordings::Recordings;
+use passed::{Candidate, Passed, PassedRun};
 use seaworthy_node::{Abilities, Declaration};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::record::{MessageFacts, Note};
@@ -21,8 +23,7 @@ use seaworthy_record::violation::{Property, RuleId, Signature, Violation};
 use seaworthy_runner::build::{abilities, node_of};
 use seaworthy_runner::{Done, Limits, Manner, Nearest, Run, Unavailable, adapt_written};
 use seaworthy_scenario::{self as scenario, Expect, InitialMembers, RaftOptions, Scenario, Seed};
-use sim_core::{Digest, Observer, RandomStream, Span};
-use std::collections::BTreeSet;
+use sim_core::{Observer, RandomStream, Span};
 
 /// Where removing events begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +35,10 @@ pub(super) enum End {
 /// The number of other seeds for a candidate whose failure is random. More would keep rarer failures, but a
 /// candidate that cannot fail pays for all of them.
 pub(super) const SEEDS: u64 = 12;
+
+/// The most steps of a candidate that is remembered, unless its node is costly. Longer ones would fill the
+/// memory, and are rarely proposed twice.
+const REMEMBERED_STEPS_MAX: usize = 64;
 
 /// The nodes, the first configuration and the options of a cluster.
 #[derive(PartialEq, Eq)]
@@ -72,8 +77,7 @@ pub(super) struct Reducer {
     /// For a node that owns its timers: how long a timed candidate runs after its end, because the violation
     /// may come later.
     slack: Span,
-    /// For a costly node: the digests of the candidates that do not fail in the same way.
-    passed: BTreeSet<u64>,
+    passed: Passed,
     /// Whether each candidate gets a new seed.
     pub(super) tries_luck: bool,
     /// Whether the search for a last event to remove has run out of its own part of the budget.
@@ -113,7 +117,7 @@ impl Reducer {
             abilities,
             floor: Floor::of(scenario, abilities),
             slack: if abilities.owns_timers { scenario.raft.election_timeout.1 } else { Span::ZERO },
-            passed: BTreeSet::new(),
+            passed: Passed::default(),
             tries_luck: false,
             is_cut_short: false,
             nearest: Nearest::Oldest,
@@ -165,24 +169,26 @@ impl Reducer {
 
     /// Runs a candidate within other limits than the rest of the budget.
     pub(super) fn fails_within(&mut self, plan: &Plan, limits: Limits) -> Option<Plan> {
+        if self.budget.is_spent() {
+            return None;
+        }
         let has_slack = self.slack > Span::ZERO
             && plan.form == Form::Timed
             && matches!(plan.header.end, scenario::End::Stop(_));
         let longer = has_slack.then(|| Plan { over: plan.over.plus(self.slack), ..plan.clone() });
         let scenario = longer.as_ref().unwrap_or(plan).scenario();
-        if self.budget.is_spent() || !self.may_run(&scenario) {
+        let nearest = (plan.form == Form::ByHand).then_some(self.nearest);
+        let candidate = Candidate { form: plan.form, nearest, liveness_limit: self.liveness_limit, scenario };
+        if self.has_passed(&candidate, limits) || !self.may_run(&candidate.scenario) {
             return None;
         }
 
-        let digest = self.abilities.is_costly.then(|| self.digest(&scenario, plan.form));
-        if digest.is_some_and(|digest| self.passed.contains(&digest)) {
-            return None;
-        }
-
-        let (outcome, done) = self.run_scenario(scenario, plan.form, limits, &mut ())?;
+        let spent = self.budget.events;
+        let (outcome, done) = self.run_scenario(candidate.scenario.clone(), plan.form, limits, &mut ())?;
         let Some(violation) = self.found(&outcome) else {
-            if outcome.stats.events < limits.events_max {
-                self.passed.extend(digest);
+            let run = PassedRun { events: outcome.stats.events, cost: self.budget.events - spent };
+            if run.events < limits.events_max && self.remembers(&candidate.scenario) {
+                self.passed.insert(candidate, run);
             }
             return None;
         };
@@ -209,13 +215,29 @@ impl Reducer {
         Some(done)
     }
 
-    /// Returns the digest of all that decides the run of a candidate.
-    fn digest(&self, scenario: &Scenario, form: Form) -> u64 {
-        let mut digest = Digest::new();
-        digest.text(&scenario.to_json());
-        let nearest = (form == Form::ByHand).then_some(self.nearest);
-        digest.text(&format!("{form:?} {nearest:?} {:?}", self.liveness_limit));
-        digest.value()
+    /// Returns whether a candidate need not run twice. The code of a test may not be deterministic.
+    fn remembers(&self, scenario: &Scenario) -> bool {
+        self.abilities.is_costly
+            || (scenario.steps.len() <= REMEMBERED_STEPS_MAX && scenario.test_code.is_empty())
+    }
+
+    /// Returns whether a candidate is known to pass. Only a costly node gets that for free. Any other would
+    /// spend what it has saved on further candidates, and the user would wait as long.
+    fn has_passed(&mut self, candidate: &Candidate, limits: Limits) -> bool {
+        match self.passed.get(candidate) {
+            Some(_) if self.abilities.is_costly => true,
+            Some(run) if run.events < limits.events_max => {
+                self.budget.pay_cost(run.cost);
+                self.note_candidate();
+                true
+            }
+            _ => false,
+        }
+    }
+
+    fn note_candidate(&mut self) {
+        self.progress.candidates += 1;
+        (self.observer)(self.progress);
     }
 
     /// Returns the limits of the next run: its own, or the rest of the budget.
@@ -259,8 +281,7 @@ impl Reducer {
             .ok()?;
 
         self.budget.pay(&outcome);
-        self.progress.candidates += 1;
-        (self.observer)(self.progress);
+        self.note_candidate();
         Some((outcome, done))
     }
 

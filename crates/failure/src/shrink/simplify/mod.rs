@@ -50,7 +50,7 @@ impl Reducer {
         loop {
             let mut tried = 0;
             let mut went = false;
-            while tried < plan.events.len() {
+            while tried < plan.events.len() && !self.budget.is_spent() {
                 let length = plan.events.len();
                 let (begin, end) = match self.from {
                     End::Last => ((length - tried).saturating_sub(chunk), length - tried),
