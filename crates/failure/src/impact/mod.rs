@@ -23,7 +23,7 @@ use seaworthy_runner::Unavailable;
 use std::sync::Arc;
 
 /// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
-/// A larger budget would miss fewer impacts, but the user waits for all of it whenever there is none.
+/// A larger budget would miss fewer impacts, but the user may wait for all of it when there is none.
 pub const EVENTS_MAX: u64 = 1_500_000;
 
 /// Costly nodes and nodes in a child process get this part of the budget: all of it would last many seconds.

@@ -1,7 +1,8 @@
 //! Orders the runs of the impact search, keeps their budget, and decides which of them count.
 //!
 //! A run that breaks the rule is continued in several ways. If one of them breaks more properties, it is
-//! closer to an impact, and the search continues from there.
+//! closer to an impact, and the search continues from there. An impact nearly always follows such a second
+//! breach, so a search that sees none ends early.
 //!
 //! Entries that differ only in their terms, such as the empty entries of two leaders, have no impact. A run
 //! reports only the first violation of each property, so those entries can hide a later difference between
@@ -35,6 +36,9 @@ const TRIES_OF_NEARER: u32 = 10;
 /// a more convincing report against a longer wait.
 const IMPROVING_DIVISOR: u64 = 2;
 
+/// The search has only this part of its budget, until the broken rule has led to a second breach.
+const HOPELESS_DIVISOR: u64 = 3;
+
 /// A run with more records before its impact is too long to be shrunk within the budget.
 const RECORDS_SHORT: u64 = 1_000;
 
@@ -64,6 +68,8 @@ pub(super) struct Search<'a> {
     budget: u64,
     /// The events that may still be spent.
     left: u64,
+    /// The events that are held back until a run has a second breach.
+    reserve: u64,
     runs: u32,
     found: Option<(Rank, Capsule)>,
     stop: &'a dyn Fn() -> bool,
@@ -79,7 +85,9 @@ impl<'a> Search<'a> {
         let rule = Some(capsule.violation.signature());
         let lead_up = LeadUp { rule, has_fault: false, has_equal_commands: false };
         let candidates = Candidates::new(capsule);
-        Self { capsule, candidates, lead_up, meter, budget, left: budget, runs: 0, found: None, stop }
+        let left = budget.div_ceil(HOPELESS_DIVISOR);
+        let reserve = budget - left;
+        Self { capsule, candidates, lead_up, meter, budget, left, reserve, runs: 0, found: None, stop }
     }
 
     /// Returns the number of runs, and the capsule of the most convincing impact, which is not shrunk.
@@ -119,6 +127,9 @@ impl<'a> Search<'a> {
     /// Runs a scenario as closely as possible, and keeps its impact. Returns the outcome if the run begins by
     /// breaking the rule.
     fn attempt(&mut self, scenario: &Scenario) -> Result<Option<Outcome>, Unavailable> {
+        if (self.stop)() {
+            self.left = 0;
+        }
         if self.left == 0 {
             return Ok(None);
         }
@@ -136,13 +147,18 @@ impl<'a> Search<'a> {
             return Ok(None);
         }
 
+        let is_within_model = outcome.causes().iter().all(|(cause, _)| !cause.is_fault());
+        if is_within_model && breaches(&outcome).len() > 1 {
+            self.left += core::mem::take(&mut self.reserve);
+        }
+
         for violation in outcome.violation().into_iter().chain(outcome.tolerated()) {
             let rank = Rank::of(violation);
             if self.counts(violation, &outcome) && self.found.as_ref().is_none_or(|(best, _)| rank < *best) {
                 self.keep(rank, violation, scenario)?;
             }
         }
-        Ok(outcome.causes().iter().all(|(cause, _)| !cause.is_fault()).then_some(outcome))
+        Ok(is_within_model.then_some(outcome))
     }
 
     /// Returns whether a violation is an impact that follows the broken rule.
@@ -163,7 +179,8 @@ impl<'a> Search<'a> {
             if outcome.violation().is_some_and(|found| self.counts(found, &outcome)) {
                 self.found = Capsule::of(&scenario, &outcome, LIMITS)?.map(|capsule| (rank, capsule));
                 let is_enough = !rank.is_long && !rank.is_hidden;
-                self.left = if is_enough { 0 } else { self.left.min(self.budget / IMPROVING_DIVISOR) };
+                let left = self.left + core::mem::take(&mut self.reserve);
+                self.left = if is_enough { 0 } else { left.min(self.budget / IMPROVING_DIVISOR) };
                 break;
             }
         }
@@ -179,8 +196,5 @@ impl<'a> Search<'a> {
     fn pay(&mut self, outcome: &Outcome) {
         self.runs += 1;
         self.left = self.left.saturating_sub(SET_UP + self.meter.cost(outcome));
-        if (self.stop)() {
-            self.left = 0;
-        }
     }
 }
