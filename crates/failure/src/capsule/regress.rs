@@ -224,7 +224,9 @@ impl Capsule {
         Ok(whole)
     }
 
-    fn is_injected(&self) -> bool {
+    /// Returns whether an injected bug causes the failure, which must then remain.
+    #[must_use]
+    pub fn is_injected(&self) -> bool {
         self.scenario.mutation.is_some() && !self.lacks_verdict()
     }
 
