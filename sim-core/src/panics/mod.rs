@@ -224,7 +224,7 @@ mod tests {
     #[test]
     fn a_panic_may_bring_its_own_report() {
         let report = PanicReport { message: "KeyError".into(), place: "node.py:7".into(), kind: None };
-        assert_eq!(catch::<()>(|| panic::resume_unwind(Box::new(report.clone()))), Err(report));
+        assert_eq!(catch_panic::<()>(|| panic::resume_unwind(Box::new(report.clone()))), Err(report));
     }
 
     #[test]

@@ -4,7 +4,6 @@
 
 use super::contract::invalid;
 use crate::{LogIndex, Payload, Start, Write};
-use sim_core::order::map_of;
 use std::collections::BTreeMap;
 
 /// Begins the bytes of a node with fields. Parts follow, each with an index and a length. Index 0 is the
@@ -24,7 +23,7 @@ impl Metadata {
     /// Splits the stored bytes in a start into the node's metadata and the fields of its entries.
     pub(super) fn unpack(start: &mut Start) -> Self {
         if let Some(mut bytes) = start.metadata.strip_prefix(MARK) {
-            let mut parts = map_of(core::iter::from_fn(|| take_part(&mut bytes)));
+            let mut parts: BTreeMap<_, _> = core::iter::from_fn(|| take_part(&mut bytes)).collect();
             start.metadata =
                 parts.remove(&LogIndex::ZERO).map(|own| own.as_slice().to_vec()).unwrap_or_default();
             // A snapshot may have cleared the log.

@@ -11,7 +11,8 @@ use crate::call::{Few, OnSignal, Result, fail_if, int};
 use crate::calls::system_calls;
 use crate::{Current, Kernel};
 use core::ops::Bound;
-use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::small_map::SmallSet;
+use std::collections::{BTreeMap, BTreeSet};
 use syscalls::Errno;
 
 /// The most epolls in a chain in which each watches the next.
@@ -39,9 +40,9 @@ struct Interest {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Epoll {
-    interests: SmallMap<Target, Interest>,
+    interests: BTreeMap<Target, Interest>,
     /// The targets that may be ready.
-    candidates: SmallSet<Target>,
+    candidates: BTreeSet<Target>,
     /// The target after which the next wait begins, if the last one may have left some out.
     last_asked: Option<Target>,
 }

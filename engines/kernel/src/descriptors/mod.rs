@@ -45,7 +45,7 @@ use notifiers::Notifiers;
 use pipes::{Pipe, PipeId};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sockets::Sockets;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use streams::Streams;
 use syscalls::Errno;
 use table::Table;
@@ -152,15 +152,15 @@ pub(crate) struct Descriptors {
     /// What each thread waits for.
     waiters: SmallMap<TaskId, Waiter>,
     /// Each description of those waiters, with their threads.
-    waited_for: SmallSet<(DescriptionId, TaskId)>,
+    waited_for: BTreeSet<(DescriptionId, TaskId)>,
     streams: Streams,
-    pipes: SmallMap<PipeId, Pipe>,
+    pipes: BTreeMap<PipeId, Pipe>,
     notifiers: Notifiers,
-    epolls: SmallMap<DescriptionId, Epoll>,
+    epolls: BTreeMap<DescriptionId, Epoll>,
     sockets: Sockets,
     watches: Watches,
     /// Each process that has a description, with that description.
-    of_processes: SmallSet<(TaskId, DescriptionId)>,
+    of_processes: BTreeSet<(TaskId, DescriptionId)>,
 }
 
 impl Descriptors {

@@ -11,7 +11,7 @@ use crate::call::{Result, fail_if, int, size, word};
 use crate::calls::system_calls;
 use crate::signals::{Cause, Signal};
 use crate::time::Clock;
-use sim_core::small_map::{SmallMap, SmallSet};
+use std::collections::{BTreeMap, BTreeSet};
 use syscalls::Errno;
 
 /// The greatest value of an `eventfd`.
@@ -49,9 +49,9 @@ impl Timer {
 #[derive(Clone, Debug, Default)]
 struct SignalReaders {
     /// The signals that each reads.
-    sets: SmallMap<DescriptionId, u64>,
+    sets: BTreeMap<DescriptionId, u64>,
     /// Each bit of those sets, with its reader.
-    by_bit: SmallSet<(u64, DescriptionId)>,
+    by_bit: BTreeSet<(u64, DescriptionId)>,
     /// The pending signals that the epolls know of.
     noticed: u64,
 }
@@ -89,10 +89,10 @@ fn bits(mut set: u64) -> impl Iterator<Item = u64> {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Notifiers {
-    counters: SmallMap<DescriptionId, Counter>,
-    timers: SmallMap<DescriptionId, Timer>,
+    counters: BTreeMap<DescriptionId, Counter>,
+    timers: BTreeMap<DescriptionId, Timer>,
     /// The expiry of each timer, until the epolls know that it has come.
-    unnoticed: SmallSet<(u64, DescriptionId)>,
+    unnoticed: BTreeSet<(u64, DescriptionId)>,
     signal_readers: SignalReaders,
 }
 

@@ -1,10 +1,10 @@
 //! Finds the lowest free descriptor without looking at those that are open.
 
-use sim_core::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 /// The numbers in use, as the start and the end of each run. The end of a run is always free.
 #[derive(Clone, Debug, Default)]
-pub(super) struct TakenNumbers(SmallMap<i32, i32>);
+pub(super) struct TakenNumbers(BTreeMap<i32, i32>);
 
 impl TakenNumbers {
     /// Returns the start and the end of the run that contains a number.

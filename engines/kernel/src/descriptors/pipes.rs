@@ -153,7 +153,7 @@ impl Current<'_> {
             .and_then(|()| fail_if(needs_reader && !has_reader, Errno::ENXIO))
             .inspect_err(|_| self.release_file(file))?;
 
-        let pipe = self.kernel.descriptors.pipes.get_or_insert(id, Pipe::new(false));
+        let pipe = self.kernel.descriptors.pipes.entry(id).or_insert(Pipe::new(false));
         if let Some(earlier) = pipe.file.replace(file) {
             self.release_file(earlier);
         }

@@ -6,7 +6,7 @@ use crate::abi;
 use crate::call::{Incomplete, Result, fail_if, int, word};
 use crate::calls::{names, system_calls};
 use crate::{Current, TaskId};
-use sim_core::small_map::SmallMap;
+use std::collections::BTreeMap;
 use syscalls::Errno;
 
 /// The flags that `F_SETFL` changes.
@@ -24,7 +24,7 @@ struct Slot {
 /// The descriptors of a process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Table {
-    slots: SmallMap<i32, Slot>,
+    slots: BTreeMap<i32, Slot>,
     taken: TakenNumbers,
     /// The highest descriptor that it has ever had.
     highest: i32,

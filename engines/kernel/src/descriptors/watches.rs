@@ -7,7 +7,7 @@ use crate::call::{Result, fail_if, size, word};
 use crate::calls::system_calls;
 use sim_core::disk::tree::Inode;
 use sim_core::small_map::SmallMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use syscalls::Errno;
 
 /// The most events in a queue, and the most watches of a machine. These are defaults of Linux.
@@ -70,7 +70,7 @@ struct Watch {
 #[derive(Clone, Debug, Default)]
 struct Instance {
     /// The file of each watch, by its number.
-    files: SmallMap<i32, Watched>,
+    files: BTreeMap<i32, Watched>,
     last_number: i32,
     /// The unread events, as a program reads them.
     queue: VecDeque<Vec<u8>>,
@@ -80,7 +80,7 @@ struct Instance {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watches {
     instances: SmallMap<DescriptionId, Instance>,
-    by_file: SmallMap<(Watched, DescriptionId), Watch>,
+    by_file: BTreeMap<(Watched, DescriptionId), Watch>,
     last_cookie: u32,
 }
 

@@ -40,8 +40,7 @@ use inbox::Inbox;
 use options::{BUFFER_SIZE, IPV6_ONLY, Options};
 use ports::Ports;
 use seaworthy_linux::SocketCall;
-use sim_core::small_map::{SmallMap, SmallSet};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use syscalls::Errno;
 use unix::Name;
 
@@ -209,15 +208,15 @@ pub(super) struct Sockets {
     all: BTreeMap<DescriptionId, Socket>,
     ports: Ports,
     /// The sockets of TCP, by the numbers of their connections.
-    connections: SmallMap<u64, DescriptionId>,
+    connections: BTreeMap<u64, DescriptionId>,
     /// The number of connections that the machine has begun.
     opened: u64,
     /// The calls with which it answers events of connections. They wait for the next run, which has a world.
     deferred: Vec<(u64, SocketCall<'static>)>,
     /// The Unix sockets that have a name.
-    names: SmallMap<Name, DescriptionId>,
+    names: BTreeMap<Name, DescriptionId>,
     /// The peer of each Unix socket that has one, and that socket.
-    senders: SmallSet<(DescriptionId, DescriptionId)>,
+    senders: BTreeSet<(DescriptionId, DescriptionId)>,
 }
 
 impl Sockets {

@@ -12,7 +12,7 @@ use crate::call::{Result, fail_if, size};
 use crate::descriptors::DescriptionId;
 use core::net::{IpAddr, SocketAddr};
 use core::ops::Range;
-use sim_core::small_map::SmallSet;
+use std::collections::BTreeSet;
 use syscalls::Errno;
 
 /// The ports that Linux chooses from.
@@ -20,9 +20,9 @@ const FREE_PORTS: Range<u16> = 32_768..61_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ports {
-    holders: SmallSet<(u16, DescriptionId)>,
+    holders: BTreeSet<(u16, DescriptionId)>,
     /// The sockets that listeners have made. They are separate, so that a new connection does not scan them.
-    incoming: SmallSet<(u16, DescriptionId)>,
+    incoming: BTreeSet<(u16, DescriptionId)>,
     /// The last port that the kernel has chosen. The seed decides the first.
     last: Option<u16>,
 }

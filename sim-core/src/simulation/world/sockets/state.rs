@@ -6,7 +6,7 @@ use crate::tcp::{
 };
 use crate::{MessageId, ProcessId, Span, VirtualTime};
 use core::net::{Ipv4Addr, SocketAddrV4};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The number of connections after which their epochs repeat. A link can number only 1,024 epochs.
 const EPOCHS: u64 = 256;
@@ -53,7 +53,7 @@ pub(super) struct Machine<M> {
     /// The sockets in the backlog of each listener.
     pub(super) queued: SmallSet<(SocketAddrV4, SocketId)>,
     /// All sockets, by their local and their remote address.
-    by_addresses: SmallSet<([SocketAddrV4; 2], SocketId)>,
+    by_addresses: BTreeSet<([SocketAddrV4; 2], SocketId)>,
     /// The number of connections that it has opened to each process, in all of its lives.
     pub(super) opened: SmallMap<ProcessId, u64>,
     /// The events that its process has yet to get.
@@ -61,7 +61,7 @@ pub(super) struct Machine<M> {
     /// The segments that it sends to itself, with their times of arrival.
     pub(super) loopback: VecDeque<(VirtualTime, Segment<M>)>,
     /// The [`Socket::deadline`] of each socket that has one.
-    pub(super) deadlines: SmallSet<(VirtualTime, SocketId)>,
+    pub(super) deadlines: BTreeSet<(VirtualTime, SocketId)>,
     /// The times of its events in the queue of the simulation.
     pub(super) alarms: SmallSet<VirtualTime>,
 }
@@ -73,11 +73,11 @@ impl<M> Machine<M> {
             listeners: SmallMap::new(),
             sockets: BTreeMap::new(),
             queued: SmallSet::new(),
-            by_addresses: SmallSet::new(),
+            by_addresses: BTreeSet::new(),
             opened: SmallMap::new(),
             events: VecDeque::new(),
             loopback: VecDeque::new(),
-            deadlines: SmallSet::new(),
+            deadlines: BTreeSet::new(),
             alarms: SmallSet::new(),
         }
     }
