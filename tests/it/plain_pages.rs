@@ -1,4 +1,4 @@
-//! The pages without a script: of a history, and of a campaign.
+//! The plain pages: of a history, and of a campaign.
 
 use crate::support::{directory_with, printed};
 use std::path::Path;

@@ -42,16 +42,20 @@ function element(name, attributes, ...children) {
   return made;
 }
 
+const lessonPaths = () => [...texts.keys()].filter((path) => path.startsWith(TOUR));
+const lessonTitle = (path) => LESSONS[lessonPaths().indexOf(path)] ?? titleOf(path);
+
+/** Returns the path of the lesson that follows a scenario, if there is one. */
+const lessonAfter = (path) => lessonPaths().find((_, index, all) => index > 0 && all[index - 1] === path);
+
 /** Fills the list of lessons and the menu of other examples. `pick` is called with the path of the chosen scenario. */
 function listLibrary(pick) {
   const groups = new Map();
   for (const path of texts.keys()) {
     if (path.startsWith(TOUR)) {
-      const lessons = document.getElementById("lessons");
-      const title = LESSONS[lessons.children.length] ?? titleOf(path);
-      const button = element("button", { type: "button", "data-path": path }, title);
+      const button = element("button", { type: "button", "data-path": path }, lessonTitle(path));
       button.addEventListener("click", () => pick(path));
-      lessons.append(element("li", {}, button));
+      document.getElementById("lessons").append(element("li", {}, button));
       continue;
     }
     const folder = path.includes("/") ? path.slice(0, path.indexOf("/")) : "general";
@@ -70,5 +74,9 @@ function markPicked(path) {
     if (button.dataset.path === path) button.setAttribute("aria-current", "true");
     else button.removeAttribute("aria-current");
   }
+  // On a narrow screen the lessons are in one row.
+  const row = document.getElementById("lessons");
+  const picked = row.querySelector("[aria-current]");
+  if (picked) row.scrollLeft += picked.getBoundingClientRect().left - row.getBoundingClientRect().left - 40;
   document.getElementById("library").value = path?.startsWith(TOUR) ? "" : (path ?? "");
 }

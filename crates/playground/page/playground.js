@@ -5,14 +5,19 @@ const textBox = at("text"),
   statusLine = at("status");
 
 /** The loaded scenario. `path` names the example it comes from, if any; `bugs` lists all injected bugs; `bug` is the one
- * that is or was in this scenario; `withBug` and `withoutBug` are its text before and after the bug was removed. */
-const loaded = { path: null, bugs: [], bug: null, withBug: null, withoutBug: null };
+ * that is or was in this scenario; `withBug` and `withoutBug` are its text before and after the bug was removed.
+ * `chosenBug` is a choice from the menu that is not in the text yet, and `seedInText` is the seed that the text names. */
+const loaded = { path: null, bugs: [], bug: null, withBug: null, withoutBug: null, chosenBug: null, seedInText: null };
 
-/** The parts of the page's address: the scenario and its run, the scenario's text, and the moment that is shown. `isNew` says
- * that the next address gets its own entry in the browser's history. */
-const address = { run: "", text: "", moment: "", written: "", isNew: false };
+/** The input of the run that is shown, with its `digest`, the `moment` that its report shows, and `hasViolation`. */
+let shown = null;
 
 const isChanged = () => textBox.value !== texts.get(loaded.path);
+
+/** Returns whether the run that is shown is that of the editor. */
+const hasRun = () => shown?.text === textBox.value && loaded.chosenBug === null;
+
+const seedIn = (text) => /"seed"\s*:\s*("[^"]*"|\w+)/.exec(text)?.[1] ?? null;
 
 /** The scenario's file name for the command line. */
 const fileName = () => (isChanged() ? "scenario.json" : `scenarios/${loaded.path}`);
@@ -66,23 +71,53 @@ async function runTask(name, work) {
 const currentInput = () => ({ path: loaded.path, text: textBox.value, file: fileName(), seed: seedBox.value });
 const question = ({ text, file, seed }) => JSON.stringify({ text, file, seed });
 
-/** Runs the scenario in the editor and shows the given moment. `digest` is the one that a link expects. */
-async function play(moment = "", digest = null, input = currentInput()) {
+/** Returns the current input, with the bug that was chosen if the text can take it. Undefined if a newer task began. */
+async function inputWithBug() {
+  const { text, seed } = currentInput();
+  const bug = loaded.chosenBug;
+  const changed = await runTask("Running", () => ask("set_bug", JSON.stringify({ text, bug })));
+  if (changed === undefined) return undefined;
+  if (text !== textBox.value) return inputWithBug();
+  // The run reports the error in the text, and the choice waits for the next run.
+  if (changed === "") return currentInput();
+  loaded.chosenBug = null;
+  setText(changed);
+  if (!bug) Object.assign(loaded, { withBug: text, withoutBug: changed });
+  return { ...currentInput(), seed };
+}
+
+/** Calls `action` with the input of the editor. */
+async function withInput(action) {
+  const input = loaded.chosenBug === null ? currentInput() : await inputWithBug();
+  if (input) await action(input);
+}
+
+/** Runs the scenario in the editor. */
+const play = (options = {}) => withInput((input) => playInput(input, options));
+
+/** Runs a scenario and shows it at `moment`. `digest` is the one that a link expects. */
+async function playInput(input, { moment = "", digest = null }) {
   at("problems").replaceChildren();
+  const typedSeed = seedBox.value;
   const answer = await runTask("Running", () => ask("play", question(input)));
   if (answer === undefined) return;
   const end = answer.indexOf("\n");
   const head = JSON.parse(end < 0 ? answer : answer.slice(0, end));
   if (end < 0) return showErrors(head);
-  seedBox.value = head.seed;
-  shown = { ...input, seed: head.seed };
-  await remember(head, moment, input);
+  const isUntouched = seedBox.value === typedSeed && seedIn(textBox.value) === seedIn(input.text);
+  if (isUntouched) seedBox.value = head.seed;
+  const { has_violation: hasViolation } = head;
+  shown = { ...input, seed: head.seed, digest: head.digest, moment: momentOf(new URLSearchParams(moment)), hasViolation };
+  const own = latest;
+  await writeAddress();
+  if (own !== latest) return;
   showVerdict(head, digest, input.text);
   showReport(answer.slice(end + 1), head.name, moment);
 }
 
 /** Shows why a scenario could not be run. */
 function showErrors({ problems = [], seed, bug, panic }) {
+  writeAddress();
   const why = seed ?? bug;
   if (why !== undefined) setStatus(`${why[0].toUpperCase()}${why.slice(1)}.`, "failed");
   if (panic !== undefined) setStatus(`The simulator crashed: ${panic || "it ran out of memory"}`, "failed");
@@ -112,12 +147,13 @@ function showVerdict(head, digest, text) {
   const parts = [head.verdict, `seed ${head.seed}`, head.digest && `digest ${head.digest}`, `${head.records} records`];
   if (head.drawn < head.records) parts.push(`only the first ${head.drawn} are drawn`);
   if (!head.digest) parts.push("in a browser a panic ends the run; the command line continues and prints a digest");
+  if (seedIn(text) && head.seed_in_text !== head.seed) parts.push(`this overrides the scenario's seed, ${head.seed_in_text}`);
   if (digest && digest !== head.digest) parts.push(`the link was made from a different run, with digest ${digest}`);
   setStatus(parts.filter(Boolean).join(" · "), head.failed ? "failed" : "passed");
   at("native").hidden = false;
   at("native").querySelector("code").textContent = head.replay;
   const bug = loaded.bugs.find(({ name }) => name === head.bug);
-  at("bug").value = head.bug ?? "";
+  at("bug").value = loaded.chosenBug ?? head.bug ?? "";
   const own = /^ *"mutation": "(\w+)"/m.exec(texts.get(loaded.path) ?? "")?.[1];
   loaded.bug = head.bug ?? own ?? (text === loaded.withoutBug ? loaded.bug : null);
   at("injected").hidden = !loaded.bug;
@@ -132,37 +168,69 @@ let reportUrl = null;
 function showReport(report, name, moment) {
   if (reportUrl) URL.revokeObjectURL(reportUrl);
   reportUrl = URL.createObjectURL(new Blob([report], { type: "text/html" }));
-  const frame = element("iframe", { title: `The run of ${name}`, src: `${reportUrl}#${moment}` });
+  const parts = new URLSearchParams(moment);
+  const next = lessonAfter(shown.path);
+  if (next) parts.set("next", lessonTitle(next));
+  // An empty fragment would scroll this page to the top of the report.
+  const fragment = `${parts}` && `#${parts}`;
+  const frame = element("iframe", { title: `The run of ${name}`, src: `${reportUrl}${fragment}` });
+  frame.addEventListener("load", focusReport, { once: true });
   at("frame").replaceChildren(frame);
 }
 
-/** Puts the run into the page's address: an unchanged example by its name, any other scenario with its full text. */
-async function remember(head, moment, { path, text }) {
-  const parts = new URLSearchParams();
-  if (text !== texts.get(path)) parts.set("text", await packed(text));
-  else parts.set("scenario", path.replace(/\.json$/, ""));
-  parts.set("seed", head.seed);
-  if (head.digest) parts.set("digest", head.digest);
-  Object.assign(address, { run: parts.toString().replaceAll("%2F", "/"), text, moment });
-  writeAddress();
+/** Whether the keyboard was used after the pointer. */
+let usesKeyboard = false;
+addEventListener("keydown", () => (usesKeyboard = true));
+addEventListener("pointerdown", () => (usesKeyboard = false));
+
+/** Gives the keys to the report, unless the user is typing, or may press the same key again for the next run. */
+function focusReport() {
+  const keepsFocus = usesKeyboard ? "#text, #seed, #next-seed, #search-seeds, #share, select" : "#text, #seed";
+  if (!document.activeElement?.matches(keepsFocus)) at("frame").querySelector("iframe")?.focus({ preventScroll: true });
 }
 
-function writeAddress() {
-  address.written = `#${address.run}${address.moment && `&${address.moment}`}`;
-  if (location.hash === address.written) return;
-  try {
-    history[address.isNew ? "pushState" : "replaceState"](null, "", address.written);
-  } catch {
-    // Some browsers refuse frequent changes. The run is shown anyway.
+/** The page's address. `wanted` is that of the editor's content, and `written` is the last that the browser has accepted.
+ * `isNew` says that the next one gets its own entry in the browser's history. `letters` is `text` in packed form, and `timer`
+ * waits for a pause in typing. */
+const address = { wanted: "", written: "", isNew: false, text: null, letters: "", timer: 0 };
+
+/** Puts the editor's content into the page's address, whether it has run or not. A reload and a link then keep every edit. */
+async function writeAddress() {
+  clearTimeout(address.timer);
+  while (isChanged() && address.text !== textBox.value) {
+    const text = textBox.value;
+    Object.assign(address, { letters: await packed(text), text });
   }
+  // The user has gone to another address, which is about to open.
+  if (location.hash !== address.written) return;
+  const parts = new URLSearchParams();
+  const isShown = hasRun() && shown.seed === seedBox.value;
+  if (loaded.path !== null) parts.set("scenario", loaded.path.replace(/\.json$/, ""));
+  if (isChanged()) parts.set("text", address.letters);
+  if (loaded.chosenBug !== null) parts.set("bug", loaded.chosenBug);
+  if (seedBox.value) parts.set("seed", seedBox.value);
+  if (isShown && shown.digest) parts.set("digest", shown.digest);
+  address.wanted = `#${parts.toString().replaceAll("%2F", "/")}${isShown && shown.moment ? `&${shown.moment}` : ""}`;
+  if (location.hash === address.wanted) return;
+  try {
+    history[address.isNew ? "pushState" : "replaceState"](null, "", address.wanted);
+  } catch {
+    // Some browsers refuse frequent changes. The next edit or run tries again.
+  }
+  address.written = location.hash;
   address.isNew = false;
 }
 
-/** Saves the text in the editor for the browser's "back" button, even if it never ran. Returns whether no newer task began. */
+function writeAddressSoon() {
+  clearTimeout(address.timer);
+  address.timer = setTimeout(writeAddress, 300);
+}
+
+/** Saves the editor's content for the browser's "back" button. Returns whether no newer task began. */
 async function leave() {
+  stopAll();
   const own = ++latest;
-  const { path, text, seed } = currentInput();
-  if (text !== address.text) await remember({ seed }, "", { path, text });
+  await writeAddress();
   address.isNew = true;
   return own === latest;
 }
@@ -178,31 +246,34 @@ addEventListener("message", (event) => {
   const frame = at("frame").querySelector("iframe");
   if (!frame || event.source !== frame.contentWindow) return;
   if (event.data?.step) return void takeOver(event.data);
+  if (event.data?.wantsNextLesson && lessonAfter(shown.path)) return void pick(lessonAfter(shown.path));
   if (typeof event.data?.moment !== "string") return;
-  address.moment = momentOf(new URLSearchParams(event.data.moment.slice(1)));
-  writeAddress();
+  shown.moment = momentOf(new URLSearchParams(event.data.moment.slice(1)));
+  if (hasRun()) writeAddress();
 });
 
-/** The input of the run that is shown. */
-let shown = null;
+const NOT_RUN = "A click would replace edits that have not run. Run them or undo them, and click again.";
 
 /** Replaces what follows a moment of the run that is shown by the step of a click. */
 async function takeOver({ step, record, nanos, plays, speed }) {
+  if (!hasRun()) return setStatus(NOT_RUN, "failed");
   if (!(await leave())) return;
-  const answer = await runTask("Running", () => ask("take_over", JSON.stringify({ ...shown, step, record, nanos })));
+  const { text, file, seed } = shown;
+  const answer = await runTask("Running", () => ask("take_over", JSON.stringify({ text, file, seed, step, record, nanos })));
   if (answer === undefined) return;
   const changed = JSON.parse(answer);
   if (!changed) return setStatus("This run cannot be changed by a click. Edit its scenario instead.", "failed");
   if (!changed.text) return setStatus(changed.remark, "failed");
+  if (!hasRun()) return setStatus(NOT_RUN, "failed");
   setText(changed.text);
-  seedBox.value = shown.seed;
-  await play(`e=${changed.record}&axis=time&speed=${Number(speed)}${plays ? "&play=1" : ""}`);
+  seedBox.value = seed;
+  await play({ moment: `e=${changed.record}&axis=time&speed=${Number(speed)}${plays ? "&play=1" : ""}` });
   if (changed.remark) statusLine.append(` · ${changed.remark}`);
 }
 
 /** Loads a scenario into the editor. */
 function load(path, text) {
-  Object.assign(loaded, { path, bug: null, withBug: null, withoutBug: null });
+  Object.assign(loaded, { path, bug: null, withBug: null, withoutBug: null, chosenBug: null, seedInText: seedIn(text) });
   at("injected").hidden = at("native").hidden = true;
   at("bug").value = "";
   at("problems").replaceChildren();
@@ -219,7 +290,7 @@ async function pick(path) {
   play();
 }
 
-/** Opens the scenario that the address names. Nothing in an address is used except as text, a seed and a moment. */
+/** Opens the scenario that the address names. Nothing in an address is used except as text, a bug, a seed and a moment. */
 async function open() {
   stopAll();
   const own = ++latest;
@@ -227,9 +298,11 @@ async function open() {
   // From here on this is the current address, even if it is invalid. The previous run does not belong to it.
   address.written = location.hash;
   address.isNew = false;
+  clearTimeout(address.timer);
+  shown = null;
   at("frame").replaceChildren();
   const parts = new URLSearchParams(location.hash.slice(1));
-  const first = [...texts.keys()].find((path) => path.startsWith(TOUR));
+  const [first] = lessonPaths();
   const path = `${parts.get("scenario")}.json`;
   seedBox.value = parts.get("seed") ?? "";
   if (parts.has("text")) {
@@ -239,14 +312,16 @@ async function open() {
       load(first, texts.get(first));
       return setStatus("This link is damaged: it contains no readable scenario. Choose a lesson instead.", "failed");
     }
-    load(null, text);
+    load(texts.has(path) ? path : null, text);
   } else if (parts.has("scenario") && !texts.has(path)) {
     load(first, texts.get(first));
     return setStatus(`There is no example scenario ${path}. Choose a lesson instead.`, "failed");
   } else {
     load(parts.has("scenario") ? path : first, texts.get(parts.has("scenario") ? path : first));
   }
-  return play(momentOf(parts), parts.get("digest"));
+  const bug = parts.get("bug");
+  if (bug === "" || loaded.bugs.some(({ name }) => name === bug)) at("bug").value = loaded.chosenBug = bug;
+  return play({ moment: momentOf(parts), digest: parts.get("digest") });
 }
 
 /** Returns the seed after the one in the box, or null if that is not a seed. The next run then reports the error. */
@@ -262,9 +337,8 @@ const hex = (seed) => `0x${seed.toString(16)}`;
 /** The number of seeds that a search tries. */
 const SEEDS_MAX = 10_000n;
 
-async function searchSeeds() {
+async function searchSeeds(input) {
   const first = nextSeed() ?? 0n;
-  const input = currentInput();
   at("problems").replaceChildren();
   const wrong = await runTask("Reading the scenario", () => ask("wrong", question(input)));
   if (wrong === undefined) return;
@@ -273,30 +347,51 @@ async function searchSeeds() {
     ask("search", question(input), { first, count: SEEDS_MAX }, (tried) => show(`: ${tried} passed`)),
   );
   if (found === undefined) return;
-  if (found === null) return setStatus(`No failure in ${SEEDS_MAX} seeds, starting from ${hex(first)}.`, "passed");
-  return play("", null, { ...input, seed: hex(found) });
+  if (found !== null) return playInput({ ...input, seed: hex(found) }, { moment: "found=1" });
+  const result = `No violation in ${SEEDS_MAX} seeds, starting from ${hex(first)}.`;
+  if (!shown?.hasViolation) return setStatus(result, "passed");
+  return setStatus(`${result} The violation below is that of the earlier run, with seed ${shown.seed}.`);
 }
 
 /** Injects a bug into the scenario, or removes the one it has. */
-async function setBug(bug) {
-  stopAll();
-  const before = textBox.value;
-  const text = await ask("set_bug", JSON.stringify({ text: before, bug }));
-  if (text === undefined) return;
-  setText(text);
-  if (!bug) Object.assign(loaded, { withBug: before, withoutBug: text });
-  play();
+function setBug(bug) {
+  at("bug").value = loaded.chosenBug = bug;
+  return play();
 }
 
+/** Replaces the text in the editor, so that Ctrl+Z restores it. */
 function setText(text) {
-  textBox.value = text;
+  loaded.seedInText = seedIn(text);
+  const wasOpen = at("editor").open;
+  const before = document.activeElement;
+  const { scrollTop } = textBox;
+  // Only this command keeps the browser's undo history, and it needs the focus.
+  at("editor").open = true;
+  textBox.focus({ preventScroll: true });
+  textBox.select();
+  isReplacing = true;
+  if (document.activeElement === textBox) document.execCommand("insertText", false, text);
+  isReplacing = false;
+  if (textBox.value !== text) textBox.value = text;
+  textBox.setSelectionRange(0, 0);
+  textBox.scrollTop = scrollTop;
+  textBox.blur();
+  before?.focus({ preventScroll: true });
+  at("editor").open = wasOpen;
   at("undo").disabled = !isChanged() || loaded.path === null;
 }
 
-/** Copies the text of an element, or at least selects it. */
-function copy(code) {
-  getSelection().selectAllChildren(code);
-  navigator.clipboard?.writeText(code.textContent).catch(() => {});
+/** Whether the page itself is changing the text. */
+let isReplacing = false;
+
+function onEdit() {
+  if (isReplacing) return;
+  at("undo").disabled = !isChanged() || loaded.path === null;
+  // The seed that was changed last counts. An empty box stands for the one in the text.
+  const seed = seedIn(textBox.value);
+  if (seed !== null && seed !== loaded.seedInText) seedBox.value = "";
+  loaded.seedInText = seed;
+  writeAddressSoon();
 }
 
 at("again").addEventListener("submit", (event) => {
@@ -308,16 +403,13 @@ at("next-seed").addEventListener("click", () => {
   if (next !== null) seedBox.value = hex(next);
   play();
 });
-at("search-seeds").addEventListener("click", searchSeeds);
+at("search-seeds").addEventListener("click", () => withInput(searchSeeds));
 at("stop").addEventListener("click", stopAll);
 at("share").addEventListener("click", async () => {
-  try {
-    await navigator.clipboard.writeText(new URL(address.written, location.href).href);
-    at("share").textContent = "Copied";
-  } catch {
-    at("share").textContent = "Copy it from the address bar";
-  }
-  setTimeout(() => (at("share").textContent = "Copy link"), 2000);
+  await writeAddress();
+  const link = new URL(address.wanted, location.href).href;
+  if (!(await copy(at("share"), link))) announce(at("share"), "Copy it from the address bar");
+  focusReport();
 });
 at("bug").addEventListener("change", () => setBug(at("bug").value));
 at("toggle-bug").addEventListener("click", () => {
@@ -329,11 +421,12 @@ at("toggle-bug").addEventListener("click", () => {
 });
 at("undo").addEventListener("click", async () => {
   if (!(await leave())) return;
+  loaded.chosenBug = null;
   setText(texts.get(loaded.path));
   play();
 });
-at("native").querySelector("button").addEventListener("click", () => copy(at("native").querySelector("code")));
-textBox.addEventListener("input", () => (at("undo").disabled = !isChanged() || loaded.path === null));
+seedBox.addEventListener("input", writeAddressSoon);
+textBox.addEventListener("input", onEdit);
 textBox.addEventListener("keydown", (event) => {
   if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
   event.preventDefault();

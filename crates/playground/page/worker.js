@@ -26,9 +26,8 @@ const VERBS = {
   },
   /** Returns the errors in a scenario or its seed, or an empty text if it can run. */
   wrong: (exports) => text(exports, exports.wrong()),
-  /** Tries `count` seeds from `first` on. Returns the first that fails, or null. */
-  async search(exports, { id, question, first, count }) {
-    const isPanicExpected = exports.expects_panic();
+  /** Tries `count` seeds from `first` on. Returns the first that has a violation, or null. */
+  search(exports, { id, first, count }) {
     let reported = Date.now();
     for (let number = 0n; number < count; number++) {
       const seed = BigInt.asUintN(64, first + number);
@@ -36,9 +35,8 @@ const VERBS = {
         if (exports.fails(seed)) return seed;
       } catch (error) {
         if (!exports.has_panicked()) throw error;
-        // A panic is a failure too, unless the scenario expects it. Afterwards the instance cannot be used again.
-        if (!isPanicExpected) return seed;
-        exports = await instance(question);
+        // A panic is a violation too.
+        return seed;
       }
       if (Date.now() - reported > 200) {
         reported = Date.now();
@@ -64,7 +62,7 @@ addEventListener("message", async ({ data }) => {
     return;
   }
   try {
-    postMessage({ id: data.id, answer: await VERBS[data.verb](await instance(data.question), data) });
+    postMessage({ id: data.id, answer: VERBS[data.verb](await instance(data.question), data) });
   } catch (error) {
     postMessage({ id: data.id, error: String(error) });
   }

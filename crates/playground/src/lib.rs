@@ -71,13 +71,8 @@ pub extern "C" fn wrong() -> usize {
     put_answer(play::wrong(&question_text()))
 }
 
-/// Returns whether the scenario of the question, in the form that [`play`] takes, expects a panic.
-#[unsafe(no_mangle)]
-pub extern "C" fn expects_panic() -> bool {
-    play::expects_panic(&question_text())
-}
-
 /// Returns whether the scenario of the question, in the form that [`play`] takes, fails with `seed`.
+/// See [`play::fails`].
 #[unsafe(no_mangle)]
 pub extern "C" fn fails(seed: u64) -> bool {
     play::fails(&question_text(), seed)

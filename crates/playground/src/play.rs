@@ -122,16 +122,11 @@ pub(crate) fn wrong(question: &str) -> String {
     Question::read(question).scenario().map_or_else(|wrong| wrong.to_string(), |_| String::new())
 }
 
-/// Returns whether a scenario expects a panic.
-pub(crate) fn expects_panic(question: &str) -> bool {
-    let scenario = Question::read(question).scenario();
-    scenario.is_ok_and(|(scenario, _)| scenario.expect == Expect::Violation(Property::NoPanic))
-}
-
-/// Returns whether a run fails. False if the text is not a scenario: see [`wrong`].
+/// Returns whether a run has a violation, even one that its scenario demands. False if the text is not a
+/// scenario: see [`wrong`].
 pub(crate) fn fails(question: &str, seed: u64) -> bool {
     let Ok((scenario, _)) = Question::read(question).scenario() else { return false };
-    Run::unchecked(&scenario).seed(seed).run().is_ok_and(|outcome| !outcome.verdict.as_expected())
+    Run::unchecked(&scenario).seed(seed).run().is_ok_and(|outcome| outcome.violation().is_some())
 }
 
 /// A buffer that refuses to grow beyond [`PAGE_MAX`].
@@ -155,7 +150,9 @@ fn answer(scenario: &Scenario, about: &About, records: u64, kept: &[(Stamp, Reco
         "name": about.name,
         "verdict": about.verdict,
         "failed": about.failed,
+        "has_violation": !about.violations.is_empty(),
         "seed": about.seed,
+        "seed_in_text": scenario.seed.to_string(),
         "digest": about.digest,
         "replay": about.replay,
         "bug": scenario.mutation,
@@ -183,4 +180,26 @@ fn problems(error: &FileError) -> Value {
         })
     };
     json!({ "problems": error.problems().iter().map(problem).collect::<Vec<_>>() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn fails_with(expect: &Value, up: u16) -> bool {
+        let steps = json!([{ "assert": { "up": up } }]);
+        let end = json!({ "stop": "only the step counts" });
+        let scenario = json!({ "name": "x", "nodes": 3, "expect": expect, "steps": steps, "end": end });
+        let question = json!({ "text": scenario.to_string(), "file": "x.json" }).to_string();
+        assert_eq!(wrong(&question), "");
+        fails(&question, 1)
+    }
+
+    #[test]
+    fn a_seed_fails_if_it_has_a_violation_whatever_the_scenario_expects() {
+        for expect in [json!("pass"), json!({ "violation": "expectation" })] {
+            assert!(fails_with(&expect, 2), "{expect}");
+            assert!(!fails_with(&expect, 3), "{expect}");
+        }
+    }
 }

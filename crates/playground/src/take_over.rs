@@ -94,7 +94,7 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
         steps = scenario.steps[..=done].to_vec();
     }
 
-    steps.push(Step::Note(format!("You take over with the step {}.", json!(click))));
+    steps.push(Step::Note(caption(&click)));
     steps.push(click);
     // This checks the step, which may name any node.
     Scenario::parse("scenario", &with(&steps).to_text()).ok()?;
@@ -116,6 +116,22 @@ fn with_step(scenario: &Scenario, record: u64, at: VirtualTime, click: Step) -> 
     Some(json!({ "text": with(&steps).to_text(), "record": record, "remark": remark }))
 }
 
+/// Returns the caption of a click.
+fn caption(click: &Step) -> String {
+    let verb = click.verb();
+    let argument = &json!(click)[verb];
+    let action = match verb {
+        "crash" | "restart" | "resume" => format!("{verb} node {argument}"),
+        "cut" | "join" => {
+            format!("{verb} the link between nodes {} and {}", argument["between"], argument["and"])
+        }
+        "propose" => format!("propose the command {} to node {}", argument["command"], argument["to"]),
+        "heal" => "heal the network".to_string(),
+        _ => format!("add a step `{verb}`"),
+    };
+    format!("You {action}. Press Play to see what follows.")
+}
+
 /// Returns the steps that release what is still held after these.
 fn releases(steps: &[Step]) -> Vec<Step> {
     let release = |(holds, verb): &(&[&str], &str)| {
@@ -126,4 +142,24 @@ fn releases(steps: &[Step]) -> Vec<Step> {
         holds.iter().any(|hold| text.contains(&format!("\"{hold}\":"))).then_some(release)
     };
     HOLDS.iter().filter_map(release).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_caption_of_each_click_is_a_sentence() {
+        for (click, action) in [
+            (json!({ "crash": 1 }), "crash node 1"),
+            (json!({ "restart": 0 }), "restart node 0"),
+            (json!({ "resume": 2 }), "resume node 2"),
+            (json!({ "cut": { "between": 0, "and": 2 } }), "cut the link between nodes 0 and 2"),
+            (json!({ "join": { "between": 0, "and": 2 } }), "join the link between nodes 0 and 2"),
+            (json!({ "propose": { "to": 1, "command": "c7" } }), "propose the command \"c7\" to node 1"),
+            (json!("heal"), "heal the network"),
+        ] {
+            assert_eq!(caption(&step(click)), format!("You {action}. Press Play to see what follows."));
+        }
+    }
 }

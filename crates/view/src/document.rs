@@ -1,9 +1,15 @@
-//! HTML pages without a script, in the style of the report. Every text is escaped here.
+//! Plain HTML pages, in the style of the report. Every text is escaped here.
+//!
+//! They work without a script. Only a page with a command or a history has a small one.
 
-use crate::page::escaped;
+use crate::page::{COPY, TIMES, escaped};
 
 const STYLE: &str =
     concat!(include_str!("page/base.css"), include_str!("document.css"), include_str!("history/style.css"));
+
+/// The tags that begin a history and a command.
+const HISTORY: &str = "<figure class=\"history\">";
+const COMMAND: &str = "<span class=\"command\">";
 
 /// A page in one file that loads nothing.
 #[derive(Clone, Debug)]
@@ -20,8 +26,10 @@ pub enum Content {
     Text(String),
     /// A text that stands out.
     Strong(String),
-    /// A command, or lines that keep their layout.
+    /// Lines that keep their layout.
     Code(String),
+    /// A command, with a button that copies it.
+    Command(String),
     /// A text, and the parts of the path to the file that it opens, from the directory of the page.
     Link(String, Vec<Vec<u8>>),
     /// A bar for a part of a whole, with the part as a number.
@@ -36,6 +44,9 @@ impl Content {
             Self::Text(text) => escaped(text),
             Self::Strong(text) => format!("<b>{}</b>", escaped(text)),
             Self::Code(text) => format!("<code>{}</code>", lines(text)),
+            Self::Command(text) => {
+                format!("{COMMAND}<code>{}</code><button type=\"button\">Copy</button></span>", lines(text))
+            }
             Self::Link(text, path) => {
                 let byte = |byte: &u8| match byte {
                     b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'.' | b'-' | b'_' => {
@@ -118,15 +129,43 @@ impl Document {
     #[must_use]
     pub fn finish(self) -> String {
         let Self { title, body } = self;
+        let mut policy = "default-src 'none'; style-src 'unsafe-inline'".to_string();
+        let mut script = String::new();
+        if body.contains(COMMAND) || body.contains(HISTORY) {
+            policy += "; script-src 'unsafe-inline'";
+            script = format!("<script>\n{COPY}{TIMES}</script>\n");
+        }
+
         format!(
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
              <meta name=\"generator\" content=\"seaworthy\">\n\
-             <meta http-equiv=\"Content-Security-Policy\" \
-             content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
+             <meta http-equiv=\"Content-Security-Policy\" content=\"{policy}\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
              <meta name=\"color-scheme\" content=\"light dark\">\n\
              <title>{title}</title>\n<style>\n{STYLE}</style>\n</head>\n\
-             <body>\n<main>\n{body}</main>\n</body>\n</html>\n"
+             <body>\n<main>\n{body}</main>\n{script}</body>\n</html>\n"
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn page_with(content: &Content) -> String {
+        let mut page = Document::new("FAIL", true, "subject", "headline");
+        page.paragraph(content);
+        page.finish()
+    }
+
+    #[test]
+    fn a_command_brings_a_script_and_no_text_does() {
+        let hostile = format!("{COMMAND}<script>alert(1)</script>");
+        for (content, scripts) in [(Content::Code(hostile.clone()), 0), (Content::Command(hostile), 1)] {
+            let page = page_with(&content);
+            for part in ["<script", "script-src", "<button"] {
+                assert_eq!(page.matches(part).count(), scripts, "{part} in {content:?}");
+            }
+        }
     }
 }

@@ -29,7 +29,7 @@
 //! | `words/`, `program/` | records in words; the stalls, stacks and files of whole programs |
 //! | `overview/`, `rows.rs`, `table_writer.rs` | the default view of a run; the table |
 //! | `narration/` | the explanation, for `explain` and the report |
-//! | `page/`, `document.rs` | the HTML report, prepared in Rust and drawn by a script; pages without a script |
+//! | `page/`, `document.rs` | the HTML report, prepared in Rust and drawn by a script; plain pages |
 //! | `svg/`, `logs/`, `history/`, `diff/` | pictures of events, logs and client calls; the comparison of two runs |
 //!
 //! A new kind of record needs its class and levels in `selection/`, and its text in `words/`.

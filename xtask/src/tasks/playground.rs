@@ -34,7 +34,8 @@ pub(crate) fn page(job: &Job) -> Result<String> {
     let scenarios = packed(&serde_json::to_vec(&library()?)?)?;
     let style = [report::STYLE, &part("playground.css")?].concat();
     let worker = part("worker.js")?;
-    let script: String = SCRIPT.into_iter().map(part).collect::<Result<_>>()?;
+    let own: String = SCRIPT.into_iter().map(part).collect::<Result<_>>()?;
+    let script = [report::COPY, &own].concat();
 
     let page = filled(&part("playground.html")?, |name| match name {
         "style" => style.clone(),

@@ -122,6 +122,13 @@ impl IdleFailure {
 
     /// Returns the printable lines of its report. The first one has the verdict.
     pub(crate) fn lines(&self, replay: &Replay) -> Vec<String> {
+        let mut lines = self.finding_lines();
+        lines.extend(self.replay_line(replay).map(|line| format!("replay: {line}")));
+        lines
+    }
+
+    /// Returns those lines without the replay line.
+    pub(crate) fn finding_lines(&self) -> Vec<String> {
         let run = match &self.finding {
             IdleFinding::Steps(idle) => return report::always_idle_lines(&self.scenario, idle),
             IdleFinding::Run(run) => run,
@@ -130,11 +137,14 @@ impl IdleFailure {
         let mut lines = report::verdict_lines(&run.scenario, &run.outcome);
         lines.push(format!("  {}", IdleFinding::WHY_FURTHER));
         lines.extend(self.capsule.as_deref().map(|path| format!("capsule: {}", shown(path))));
-        // A line without the file would draw a scenario from the seed.
-        if replay.scenario.is_some() {
-            lines.push(format!("replay: {}", replay.line(run.outcome.seed, &Fingerprint::of(&run.outcome))));
-        }
         lines
+    }
+
+    /// Returns the command that replays the further run.
+    pub(crate) fn replay_line(&self, replay: &Replay) -> Option<String> {
+        let outcome = &self.further_run()?.outcome;
+        // A line without the file would draw a scenario from the seed.
+        replay.scenario.is_some().then(|| replay.line(outcome.seed, &Fingerprint::of(outcome)))
     }
 }
 

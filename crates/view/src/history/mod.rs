@@ -1,7 +1,7 @@
 //! Pictures of client histories: the calls on a key as bars, their longest valid order, and the call that
 //! fits nowhere.
 //!
-//! `layout.rs` places them and `picture.rs` draws them. They need no script.
+//! `layout.rs` places them and `picture.rs` draws them. A script only hides times that are cut off.
 
 mod layout;
 mod picture;

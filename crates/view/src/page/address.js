@@ -19,7 +19,7 @@ function writeAddress() {
   const now = momentHash();
   if (now === hash) return;
   // Tell a page that embeds this one which moment is shown.
-  if (parent !== window) parent.postMessage({ moment: now }, "*");
+  if (isEmbedded) parent.postMessage({ moment: now }, "*");
   try {
     history.replaceState(null, "", now);
   } catch {

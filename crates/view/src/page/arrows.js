@@ -127,7 +127,10 @@ function heightsAlong({ y1, y2 }) {
 function labelArrows() {
   const selected = arrows.find(({ message }) => message === selectedMessage());
   if (selected && stressOf(selected.message) !== "stressed") {
-    const beside = (y) => flag(fully(selected.message), clampX(xAt(selected, y)), [y], "selected");
+    // The readout below the diagram has what does not fit.
+    const fits = widthOf(fully(selected.message), true) <= flagRoom();
+    const words = fits ? fully(selected.message) : briefly(selected.message);
+    const beside = (y) => flag(words, clampX(xAt(selected, y)), [y], "selected");
     heightsAlong(selected).some(beside);
   }
   if (arrows.length > LABELLED_MAX) return;

@@ -1,6 +1,8 @@
 // Captions: each describes what happens until the next one.
 const chapters = [];
-for (let row = 0; row < data.captions.length; row += 2) {
+/** The captions of a lesson describe the run that it expects, so the playground shows none for a run that fails. */
+const hasCaptions = !(isInPlayground && data.failed);
+for (let row = 0; hasCaptions && row < data.captions.length; row += 2) {
   const [first, text] = data.captions.slice(row, row + 2);
   const next = data.captions[row + 2] ?? count;
   // A mark is no event of the cluster.
@@ -8,6 +10,11 @@ for (let row = 0; row < data.captions.length; row += 2) {
   while (last > first && kind[last] === KIND.marked) last--;
   chapters.push({ first, last, text: texts[text] });
 }
+
+/** A lesson starts at its beginning and does not give its end away, unless the user has searched for its violation. */
+const isLesson = isEmbedded && chapters.length > 0 && !asked.has("found");
+/** The title of the playground's next lesson, if there is one. */
+const nextLesson = isInPlayground ? asked.get("next") : null;
 
 /** Returns the chapter of a record, or -1 before the first. */
 const chapterAt = (record) => chapters.findLastIndex((chapter) => chapter.first <= record);
@@ -38,7 +45,13 @@ function drawCaption() {
   // Screen readers would read the same text again.
   if (caption.textContent !== text) caption.textContent = text;
   byId("story-back").disabled = index <= 0;
-  byId("story-next").disabled = index === chapters.length - 1;
+  const isLast = index === chapters.length - 1;
+  const hadFocus = document.activeElement === byId("story-next");
+  byId("story-next").disabled = isLast;
+  if (nextLesson === null) return;
+  byId("story-next").hidden = isLast;
+  byId("next-lesson").hidden = !isLast;
+  if (isLast && hadFocus) byId("next-lesson").focus({ preventScroll: true });
 }
 
 /** Draws each chapter as a numbered bar over its events. That of the current caption is highlighted. */
@@ -57,3 +70,5 @@ function drawChapters() {
 byId("story").hidden = chapters.length === 0;
 byId("story-back").addEventListener("click", () => turn(-1));
 byId("story-next").addEventListener("click", () => turn(1));
+byId("next-lesson").textContent = `Next lesson: ${nextLesson} ›`;
+byId("next-lesson").addEventListener("click", () => parent.postMessage({ wantsNextLesson: true }, "*"));

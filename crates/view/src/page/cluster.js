@@ -4,7 +4,7 @@
 /** @typedef { { x: number, y: number } } Point */
 const ring = byId("ring");
 /** Other pages may embed a report too, but only the playground makes it on the spot. */
-const isInPlayground = parent !== window && location.protocol === "blob:";
+const isInPlayground = isEmbedded && location.protocol === "blob:";
 const RING_HEIGHT = 290;
 /** The most nodes that have links and names, and the most messages that are drawn. */
 const LINKED_MAX = 9,

@@ -107,9 +107,10 @@ function drawRuler(bottom) {
 /** Draws the steps of the scenario that have room. */
 function drawSteps(first, last) {
   write("steps", 8, RULER + ROW / 2, "soft");
+  const captions = new Set(data.captions.filter((_, index) => index % 2 === 0));
   let free = LEFT;
   for (let record = first; record <= last && free < axis.width; record++) {
-    if (kind[record] !== KIND.marked || across(record) < free) continue;
+    if (kind[record] !== KIND.marked || captions.has(record) || across(record) < free) continue;
     const x = across(record);
     // The arguments of a condition are in the tooltip.
     const words = shortened(wordsOf(record).replace(/:[{[].*/, "…"), Math.min(260, axis.width - x - 14));

@@ -1,5 +1,8 @@
 // Builds elements. Text is always set as text, never as markup.
 const byId = (id) => document.getElementById(id);
+const isEmbedded = parent !== window;
+/** The parts of the address with which the page was opened. */
+const asked = new URLSearchParams(location.hash.slice(1));
 const picture = byId("picture");
 const classes = (...names) => names.filter(Boolean).join(" ");
 
@@ -41,17 +44,4 @@ function visit(record) {
 function fillTable(table, headings, rows) {
   const head = element("tr", {}, ...headings.map((heading) => element("th", { scope: "col" }, heading)));
   table.replaceChildren(element("thead", {}, head), element("tbody", {}, ...rows));
-}
-
-/** Copies a text and says so on a button. Returns whether the browser allowed it. */
-async function copy(control, text) {
-  try {
-    await navigator.clipboard.writeText(text);
-  } catch {
-    return false;
-  }
-  control.dataset.label ??= control.textContent;
-  control.textContent = "Copied";
-  setTimeout(() => (control.textContent = control.dataset.label), 2000);
-  return true;
 }

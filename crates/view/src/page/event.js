@@ -16,6 +16,8 @@ function drawEvent() {
   let shown = record;
   while (shown > 0 && isMinor(shown)) shown--;
   byId("readout").textContent = explainedAt(shown)?.text ?? sentenceOf(shown);
+  // It never shrinks, so that the buttons below it stay under the pointer.
+  byId("readout").style.minHeight = `${byId("readout").offsetHeight}px`;
   const [message, call] = [messageOf(record), callAt(record)];
   const links = [message >= 0 ? describeMessage(message) : [], call ? describeCall(call) : [], describeStall(record)];
   if (message >= 0) links.push(describeBytes(message), describeText(message));

@@ -108,7 +108,10 @@ function printedIn({ first, last, isDecisive }) {
 
 let isUnfolded = false;
 
-/** Hides the lightest and earliest events until the explanation fits the first screen. */
+/** @type {Explained | null | undefined} The selected event, or null before the page is first drawn. */
+let marked = null;
+
+/** Hides the lightest and earliest events until the explanation fits the first screen. The selected one stays. */
 function fold() {
   const [panel, rows] = [byId("why"), [...byId("events").children].map((row) => /** @type {HTMLElement} */ (row))];
   const room = Math.max(innerHeight - (byId("views").getBoundingClientRect().top + scrollY) - 8, 320);
@@ -118,7 +121,8 @@ function fold() {
   let excess = byId("options").getBoundingClientRect().bottom - panel.getBoundingClientRect().top + panel.scrollTop - room;
   excess -= Math.max(byId("evidence").offsetHeight - 0.45 * room, 0);
   const heights = rows.map((row) => row.offsetHeight);
-  const light = [...rows.keys()].filter((index) => !explained[index].isDecisive && !isUnfolded && excess > 0);
+  const mayHide = (/** @type {Explained} */ event) => !event.isDecisive && event !== marked;
+  const light = isUnfolded || excess <= 0 ? [] : [...rows.keys()].filter((index) => mayHide(explained[index]));
   // The link that unfolds them takes a line.
   excess += 22;
   for (const index of light.sort((one, other) => explained[one].weight - explained[other].weight)) {
@@ -131,7 +135,7 @@ function fold() {
   byId("unfold").textContent = `Show ${many(hidden, "more event")}`;
 }
 
-/** Highlights the line of the selected event. */
+/** Highlights the line of the selected event, and brings it into view. */
 function markExplained() {
   const current = explainedAt(chosen.record);
   byId("events")
@@ -139,6 +143,22 @@ function markExplained() {
     .forEach((row, index) =>
       explained[index] === current ? row.setAttribute("aria-current", "true") : row.removeAttribute("aria-current"),
     );
+  // The explanation opens at its beginning.
+  const hasMoved = marked !== null && marked !== current;
+  marked = current;
+  if (hasMoved) revealExplained();
+}
+
+/** Unfolds the line of the selected event, and scrolls the explanation to it. The page stays where it is. */
+function revealExplained() {
+  const row = byId("events").querySelector("[aria-current]")?.parentElement;
+  if (!row) return;
+  if (row.hidden) fold();
+  const panel = byId("why");
+  const line = row.getBoundingClientRect();
+  const frame = panel.getBoundingClientRect();
+  const below = Math.max(line.bottom - frame.bottom, 0);
+  panel.scrollTop += Math.ceil(Math.min(below, line.top - frame.top));
 }
 
 /** Returns the records that the diagram opens with: where a stuck cluster's trouble begins, or the decisive events. */

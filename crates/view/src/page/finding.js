@@ -5,6 +5,7 @@ const capital = (text) => `${text[0].toUpperCase()}${text.slice(1)}.`;
 function headline() {
   if (data.violations.length > 0) return data.violations[0].headline;
   if (data.verdict === "CUT OFF") return "The trace ends before the run does";
+  if (data.verdict === "UNDECIDED") return "A check gave up, so the run is undecided";
   if (data.failed) return "The violation that the scenario demands did not happen";
   return data.warnings.length > 0 ? "The run passed, with warnings" : "No property was violated";
 }
@@ -21,8 +22,8 @@ function drawFinding() {
   const paragraphs = (texts, kind) =>
     texts.filter((text) => text !== "").map((text) => element("p", { class: kind }, capital(text)));
   byId("summary").after(...paragraphs(data.warnings, "warning"), ...paragraphs(data.caveats ?? [], "aside"));
-  // The playground has its own verdict, and a lesson must not give its end away.
-  const isUnseen = isEmbedded && (!violation || chapters.length > 0);
+  // The playground has its own verdict for a pass.
+  const isUnseen = isEmbedded && !data.failed && (!violation || isLesson);
   byId("finding").classList.toggle("unseen", isUnseen);
   drawExplanation(!isUnseen);
   byId("wrong").hidden = !violation;
@@ -66,8 +67,6 @@ function drawFacts() {
   byId("scenario").lastElementChild.textContent = data.scenario;
   const recognition = (data.program?.recognition ?? []).map((text) => element("p", { class: "aside" }, capital(text)));
   byId(isOpaque ? "summary" : "about").after(...recognition);
-  const [code, control] = byId("replay").children;
   byId("replay").hidden = !data.replay;
-  code.textContent = data.replay;
-  control.addEventListener("click", async () => (await copy(control, data.replay)) || getSelection().selectAllChildren(code));
+  byId("replay").firstElementChild.textContent = data.replay;
 }

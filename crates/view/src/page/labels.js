@@ -58,9 +58,12 @@ function label(text, places, name, { avoid = [], isPlate = false } = {}) {
   return false;
 }
 
+/** Returns the width of the longest text that a flag shows in full. */
+const flagRoom = () => plotWidth() - 12;
+
 /** Draws a text on a plate next to a point, or as near to it as the edges allow. */
 function flag(text, x, heights, name) {
-  const words = shortened(text, plotWidth() - 12, true);
+  const words = shortened(text, flagRoom(), true);
   const beside = heights.flatMap((y) => [[x + 5, y], [x - 5, y, "end"]]);
   const centred = clamp(x - widthOf(words, true) / 2, LEFT, axis.width - RIGHT - widthOf(words, true) - 10);
   return label(words, [...beside, ...heights.map((y) => [centred, y])], name, { isPlate: true });

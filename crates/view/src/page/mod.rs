@@ -24,6 +24,7 @@ mod tests;
 mod timers;
 mod values;
 
+pub(crate) use parts::{COPY, TIMES};
 pub use state::state;
 pub use state::state_of;
 

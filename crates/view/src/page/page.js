@@ -105,8 +105,15 @@ const KEYS = [
   [["0"], "0", "show the whole run", () => fit()],
   [["/"], "/", "search; Enter and Shift Enter select the next and previous match", () => byId("search").focus()],
   [["g"], "g", "go to a time", () => byId("time").focus()],
-  [["?"], "?", "this help", () => byId("help").showModal()],
+  [["?"], "?", "this help", showHelp],
 ];
+
+function showHelp() {
+  byId("help").showModal();
+  // The browser would focus the button at its end, and scroll there.
+  byId("help-title").focus();
+  byId("help").scrollTop = 0;
+}
 
 function zoomAt(factor) {
   const units = count > 0 ? unit(chosen.record) : 0;
@@ -184,7 +191,7 @@ function addControls() {
   byId("in").addEventListener("click", () => zoomAt(1 / 1.6));
   byId("out").addEventListener("click", () => zoomAt(1.6));
   byId("fit").addEventListener("click", fit);
-  byId("help-open").addEventListener("click", () => byId("help").showModal());
+  byId("help-open").addEventListener("click", showHelp);
   for (const [, keys, what] of KEYS) {
     const names = keys.split(" ").flatMap((key) => [element("kbd", {}, key), " "]);
     byId("keys").append(element("dt", {}, ...names), element("dd", {}, what));
@@ -209,8 +216,7 @@ function start() {
   else if (violation !== undefined && earliest > 0) lookAround(earliest, target, 0.05);
   if (recall()) return;
   if (data.window) return choose(clamp(violation ?? 0, ...data.window.map(recordOf)), false);
-  // The playground teaches, so it starts a lesson at its beginning.
-  if ((isEmbedded || violation === undefined) && showChapter(0)) return;
+  if ((isLesson || violation === undefined) && showChapter(0)) return;
   // Linearizability is checked at the end of a run, long after the calls that violate it.
   const wrong = calls.filter((call) => conflicting.has(call.begin));
   if (wrong.length > 0 && (isOpaque || broken[0]?.property === "linearizability")) {
@@ -228,14 +234,15 @@ function start() {
   choose(target, false);
 }
 
-const isEmbedded = parent !== window;
 byId("main").hidden = false;
 document.documentElement.classList.toggle("within", isEmbedded);
-addEventListener("resize", redraw);
+addEventListener("resize", () => {
+  byId("readout").style.minHeight = "";
+  redraw();
+});
 addControls();
 drawFinding();
 listSlowestCalls();
 start();
-const asked = new URLSearchParams(location.hash.slice(1));
 if ([...byId("speed").options].some(({ value }) => value === asked.get("speed"))) byId("speed").value = asked.get("speed");
 if (asked.get("play") === "1") setPlay(1);

@@ -6,11 +6,17 @@
 pub(crate) const TEMPLATE: &str = include_str!("page.html");
 pub(crate) const STYLE: &str =
     concat!(include_str!("base.css"), include_str!("style.css"), include_str!("../history/style.css"));
+/// The script of Copy buttons, which other pages have too.
+pub(crate) const COPY: &str = include_str!("copy.js");
+/// The script for the times of a history, which its own page has too.
+pub(crate) const TIMES: &str = include_str!("times.js");
 /// The parts of the script, in the order in which they need each other.
-pub(crate) const SCRIPT: [&str; 25] = [
+pub(crate) const SCRIPT: [&str; 27] = [
     include_str!("run.js"),
     include_str!("nodes.js"),
     include_str!("elements.js"),
+    COPY,
+    TIMES,
     include_str!("axis.js"),
     include_str!("labels.js"),
     include_str!("diagram.js"),

@@ -40,7 +40,10 @@ pub(in crate::reports) fn text(concluded: &CampaignConclusion<'_>, path: &Path) 
     add_kinds(&mut page, concluded, path);
     if let Some(idle) = &concluded.idle {
         page.heading("Steps that did nothing");
-        page.list(&idle.lines(&concluded.replay));
+        page.list(&idle.finding_lines());
+        if let Some(line) = idle.replay_line(&concluded.replay) {
+            page.paragraph(&Content::Command(line));
+        }
     }
     if let Some(compared) = &concluded.compared {
         compared.add_to_page(&mut page);
@@ -157,7 +160,7 @@ fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
             .as_ref()
             .map(|impact| Content::Text(format!("Client-visible impact: {}.", impact::summary(impact)))),
         kind.impact.as_ref().and_then(Impact::page).map(|report| link("Open the impact report", report)),
-        Some(Content::Code(kind.line.clone())),
+        Some(Content::Command(kind.line.clone())),
     ];
     parts.into_iter().flatten().chain(kind.objections().into_iter().map(Content::Text)).collect()
 }
