@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { staleRead, stuckCluster } from "./failures.mjs";
 import { assertQuiet, browserPath, close, found, open, openPage, press, redrawn, run, seaworthy } from "./support.mjs";
-import { folder, selectedEvent } from "./support.mjs";
+import { folder, recordCopies, selectedEvent } from "./support.mjs";
 
 const skip = browserPath ? false : "no browser found: install chromium, or set SEAWORTHY_BROWSER to one";
 after(close);
@@ -72,6 +72,28 @@ test("events that do not fit the screen are folded, but no decisive one", { skip
   await page.close();
 });
 
+test("the line of the selected event is unfolded and scrolled into view", { skip }, async () => {
+  const { page, seen } = await open(run("stepped", "docs/figure_8_story.json").page, { width: 1280, height: 500 });
+  assert.ok((await page.locator("#events li[hidden]").count()) > 0);
+  assert.equal(await page.$eval("#why", (panel) => panel.scrollTop), 0);
+  const numbers = await textsOf(page, "#events b");
+  await press(page, "Home");
+  for (const [key, wanted] of [
+    ["e", numbers],
+    ["Shift+E", numbers.toReversed().slice(1)],
+  ]) {
+    for (const number of wanted) {
+      await press(page, key);
+      assert.deepEqual(await textsOf(page, "#events [aria-current]:visible b"), [number]);
+      const line = await page.locator("#events [aria-current]").boundingBox();
+      const panel = await page.locator("#why").boundingBox();
+      assert.ok(line.y >= panel.y - 1 && line.y + line.height <= panel.y + panel.height + 1, number);
+    }
+  }
+  assertQuiet(seen);
+  await page.close();
+});
+
 test("a stale read is red in the history, and has its marks in the diagram", { skip }, async () => {
   const { page, seen } = await open(staleRead().page, SCREEN);
   assert.ok(await isOnScreen(page, "#history figure"));
@@ -86,8 +108,11 @@ test("a stale read is red in the history, and has its marks in the diagram", { s
 });
 
 test("the page of a campaign links to the report of each failure, and of its impact", { skip }, async () => {
-  const { page } = await openPage();
+  const { page } = await openPage({ first: recordCopies });
   await page.goto(`file://${found("commit_not_capped").campaign}`);
+  await page.getByRole("button", { name: "Copy" }).click();
+  await page.getByText("Copied").waitFor();
+  assert.match(await page.evaluate(() => window.copied), /seaworthy\S* replay /);
   await page.getByText("Open the report", { exact: true }).click();
   await page.waitForSelector("#events .broken");
   await page.goBack();

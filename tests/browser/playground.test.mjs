@@ -1,14 +1,13 @@
 // Tests the playground in a real browser: its runs match the command line, and lessons, links and the editor work.
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { BUG, address, digest, frame, open, pickLesson, runEnded, runText, skip, startRun, status } from "./playground.mjs";
 import {
   accessibilityProblems,
-  addressOf,
   assertQuiet,
-  browserPath,
   close,
   openPage,
   playground,
@@ -19,49 +18,9 @@ import {
   selectedEvent,
 } from "./support.mjs";
 
-const build = "cargo xtask playground";
-const skip = !browserPath
-  ? "no browser found: install chromium, or set SEAWORTHY_BROWSER to one"
-  : existsSync(playground)
-    ? false
-    : `the playground is not built yet: ${build}`;
 after(close);
 
 const TOUR = readdirSync(join(root, "scenarios/tour")).sort();
-const BUG = "scenario=tour/07_the_same_with_a_bug";
-
-/** Opens the playground and waits for its first run. */
-async function open(hash = "", options = {}) {
-  const { page, seen } = await openPage(options);
-  await page.goto(`file://${playground}${hash && `#${hash}`}`);
-  await runEnded(page);
-  return { page, seen };
-}
-
-const address = async (page) => addressOf(page, await frame(page));
-
-/** Waits until a run has ended or was refused. */
-async function runEnded(page) {
-  await page.waitForFunction(() => /^(passed|failed)$/.test(document.getElementById("status").className));
-  if (await page.$("iframe")) await (await frame(page)).waitForSelector("#picture .lane-name");
-}
-
-const frame = async (page) => (await page.waitForSelector("iframe")).contentFrame();
-const status = (page) => page.textContent("#status");
-const digest = async (page) => (await status(page)).match(/digest ([0-9a-f]{16})/)?.[1];
-
-/** Does something that starts a new run, and waits for that run. */
-async function startRun(page, action) {
-  await page.evaluate(() => (document.getElementById("status").className = ""));
-  await action();
-  await runEnded(page);
-}
-
-async function runText(page, text) {
-  await page.evaluate(() => (document.getElementById("editor").open = true));
-  await page.fill("#text", typeof text === "string" ? text : JSON.stringify(text));
-  await startRun(page, () => page.press("#text", "Control+Enter"));
-}
 
 /** Returns the result of the same run on the command line. */
 function native(file, seed) {
@@ -306,11 +265,10 @@ test("an injected bug can be removed and put back, and a search finds a failing 
   assert.doesNotMatch(await page.inputValue("#text"), /mutation/);
   await startRun(page, () => page.click("#toggle-bug"));
   assert.equal(await page.inputValue("#text"), whole);
-  // An expected panic is not a failure.
+  // A panic is a violation, even if the scenario demands it.
   await startRun(page, () => page.selectOption("#library", "mutations/far_commit_panics.json"));
-  await page.click("#search-seeds");
-  await page.waitForFunction(() => /: [1-9]\d* passed/.test(document.getElementById("status").textContent));
-  await page.click("#stop");
+  await startRun(page, () => page.click("#search-seeds"));
+  assert.match(await status(page), /^BUG FOUND: violates no_panic.* seed 0x1 /);
   assertQuiet(seen);
   await page.close();
 });
@@ -331,17 +289,16 @@ test("typing during a run or a search does not affect it", { skip }, async () =>
     assert.ok(button === "run" ? found === seed : found > seed && /^FAIL expectation/.test(shown), shown);
     assert.equal(await page.getAttribute("iframe", "title"), "The run of asked_for");
     assert.equal(await page.inputValue("#text"), '{ "name": "typed", "nodes": 5 }');
+    // The address keeps what was typed, and does not claim the digest of the run.
     const { page: other, seen: otherSeen } = await open((await page.evaluate(() => location.hash)).slice(1));
-    assert.equal(await status(other), shown);
-    assert.deepEqual(JSON.parse(await other.inputValue("#text")), wrong);
+    assert.match(await status(other), /^PASS · .* records$/);
+    assert.equal(await other.getAttribute("iframe", "title"), "The run of typed");
     assertQuiet(otherSeen);
     await other.close();
   }
   assertQuiet(seen);
   await page.close();
 });
-
-const pickLesson = (page, name) => startRun(page, () => page.click(`#lessons [data-path^="tour/${name}"]`));
 
 test("the address follows what is shown, and the back button restores the previous scenario", { skip }, async () => {
   const { page, seen } = await open();

@@ -89,6 +89,44 @@ test("the pages of a history and of a campaign are legible on every screen", { s
   }
 });
 
+test("on a phone the zoom buttons follow the diagram, and no selected message or time is cut off", { skip }, async () => {
+  const { page, seen } = await open(run("phone", "scenarios/mutations/read_before_applied.json").page, SCREENS[2]);
+  const boxOf = (selector) => page.locator(selector).boundingBox();
+  const chart = await boxOf("#chart");
+  assert.ok((await boxOf("#in")).y - chart.y - chart.height < 100);
+  await press(page, "Home", "l");
+  for (let event = 0; event < 25; event++) {
+    await press(page, "ArrowRight");
+    assert.ok(await page.$eval("#readout", (it) => it.scrollWidth <= it.clientWidth && it.scrollHeight <= it.clientHeight));
+    assert.doesNotMatch((await page.locator("#picture text.selected").allTextContents()).join(), /…/);
+  }
+  assert.ok(await page.$eval("#wrong pre", (it) => it.scrollWidth <= it.clientWidth));
+  const edge = await boxOf("#history .scrolls");
+  const counts = new Set();
+  for (let left = 0; left > -150; left -= 15) {
+    await page.$eval("#history .scrolls", (it, left) => (it.scrollLeft = left), left);
+    await redrawn(page);
+    const times = await page.locator("#history .scrolls text.soft:visible").all();
+    const boxes = await Promise.all(times.map((time) => time.boundingBox()));
+    const shown = boxes.filter(({ x, width }) => x + width > edge.x + 1 && x < edge.x + edge.width - 1);
+    for (const { x, width } of shown) assert.ok(x >= edge.x - 1 && x + width <= edge.x + edge.width + 1, `at ${left}`);
+    counts.add(shown.length);
+  }
+  assert.ok(counts.has(1) && counts.has(2), `${[...counts]}`);
+  assertQuiet(seen);
+  await page.close();
+});
+
+test("the help opens at its beginning, also the second time", { skip }, async () => {
+  const { page } = await open(run("help", MINIMAL).page, { width: 1280, height: 500 });
+  for (let time = 0; time < 2; time++) {
+    await page.click("#help-open");
+    assert.deepEqual(await page.$eval("#help", (it) => [it.scrollTop, it.scrollHeight > it.clientHeight]), [0, true]);
+    await page.click("#help button");
+  }
+  await page.close();
+});
+
 test("the playground is legible on every screen", { skip: skip || (!existsSync(playground) && "it is not built") }, async () => {
   const { page, seen } = await openPage(SCREENS[0]);
   await page.goto(`file://${playground}`);

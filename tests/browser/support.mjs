@@ -4,8 +4,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { chromium } from "playwright-core";
+import { basename, join } from "node:path";
+import { chromium, firefox } from "playwright-core";
 
 export const root = new URL("../..", import.meta.url).pathname;
 export const program = process.env.SEAWORTHY ?? join(root, "target/release/seaworthy");
@@ -53,12 +53,12 @@ export function found(mutation, where = ["--mutation", mutation]) {
 // The headless shell is the same engine without a window, and needs a third less time.
 const paths = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"].map((name) => `/usr/bin/${name}`);
 export const browserPath = process.env.SEAWORTHY_BROWSER ?? paths.find(existsSync);
+const isFirefox = basename(browserPath ?? "").startsWith("firefox");
 
 let browser = null;
 
-/** Opens a new page that runs `first` before any other script. Also returns its requests, errors and dialogs. */
-export async function openPage({ scheme = "light", width = 1400, height = 1000, first = null } = {}) {
-  browser ??= await chromium.launch({
+const launchChromium = () =>
+  chromium.launch({
     executablePath: browserPath,
     // Browsers ignore very frequent changes of the address. Playwright turns that protection off; the tests need it.
     ignoreDefaultArgs: ["--disable-ipc-flooding-protection"],
@@ -73,6 +73,25 @@ export async function openPage({ scheme = "light", width = 1400, height = 1000, 
       "--enable-precise-memory-info",
     ],
   });
+
+// This channel drives an unpatched Firefox, through WebDriver BiDi.
+const launchFirefox = () =>
+  firefox.launch({
+    channel: "moz-firefox",
+    executablePath: browserPath,
+    firefoxUserPrefs: {
+      "network.dns.disabled": true,
+      "network.captive-portal-service.enabled": false,
+      "network.connectivity-service.enabled": false,
+      "datareporting.policy.dataSubmissionEnabled": false,
+      "datareporting.healthreport.uploadEnabled": false,
+      "toolkit.telemetry.enabled": false,
+    },
+  });
+
+/** Opens a new page that runs `first` before any other script. Also returns its requests, errors and dialogs. */
+export async function openPage({ scheme = "light", width = 1400, height = 1000, first = null } = {}) {
+  browser ??= await (isFirefox ? launchFirefox() : launchChromium());
   const page = await browser.newPage({ viewport: { width, height }, colorScheme: scheme });
   if (first) await page.addInitScript(first);
   const seen = { requests: [], errors: [], dialogs: [] };
@@ -116,6 +135,12 @@ export async function press(page, ...keys) {
     await page.keyboard.press(key);
     await redrawn(page);
   }
+}
+
+/** Runs in a page, as `first`. Replaces the clipboard, which needs a permission, by `window.copied`. */
+export function recordCopies() {
+  const writeText = async (text) => void (window.copied = text);
+  Object.defineProperty(navigator, "clipboard", { value: { writeText } });
 }
 
 /** Returns the problems that an accessibility checker finds in a page or in a frame of it. */

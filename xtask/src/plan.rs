@@ -72,7 +72,7 @@ static TASKS: &[Task] = &[
     task("xtask", When::Gate, lints::xtask, "the tests of these tasks"),
     task("scripts", When::Gate, lints::scripts, "ruff, mypy, ESLint and tsc"),
     task("book", When::Gate, book::run, "write the manual to target/book, and check its links"),
-    task("pages", When::Both, pages::browser, "HTML reports and playground in Chromium").with(Priority::High),
+    task("pages", When::Both, pages::browser, "HTML reports and playground in browsers").with(Priority::High),
     task("openraft", When::Both, examples::openraft::check, "the example with openraft"),
     task("etcd", When::Both, examples::etcd::check, "the Go module, and the example with etcd's Raft"),
     task("events", When::Both, examples::events::check, "event files of etcd's Raft and hashicorp/raft"),

@@ -11,14 +11,15 @@ use std::process::Command;
 
 const SPEED_TEST: &str = "speed.test.mjs";
 
-/// The files that the gate runs, and the names of its tests in them.
-const GATE_FILES: [&str; 4] = [
+/// The files with the tests that are chosen by name, and the names of those that the gate runs.
+const FILES: [&str; 5] = [
+    "tests/browser/editor.test.mjs",
     "tests/browser/explanation.test.mjs",
     "tests/browser/pages.test.mjs",
     "tests/browser/play.test.mjs",
     "tests/browser/playground.test.mjs",
 ];
-const GATE_TESTS: [&str; 10] = [
+const GATE_TESTS: [&str; 12] = [
     "the report has the events of explain",
     "play moves the diagram and the cluster together",
     "a click crashes a node",
@@ -29,9 +30,28 @@ const GATE_TESTS: [&str; 10] = [
     "the playground opens with the first lesson",
     "the report of a run is the same as the one from the command line",
     "no other script can run",
+    "a search in the lesson with a bug finds the bug",
+    "a run has the bug and the seed that were chosen last",
+];
+
+/// The tests that also run in Firefox at night.
+const FIREFOX_TESTS: [&str; 8] = [
+    "the report has the events of explain",
+    "play moves the diagram and the cluster together",
+    "a click crashes a node",
+    "the diagram has the lanes and arrows of the trace",
+    "the playground opens with the first lesson",
+    "a run has the bug and the seed that were chosen last",
+    "a click keeps edits that have not run",
+    "after a run or a click the keys control the report",
 ];
 
 pub(crate) fn wasm(job: &Job) -> Result<()> {
+    if job.size == Size::Gate {
+        // The crate is no default member, so `cargo test` leaves it out.
+        job.cargo(&format!("test --quiet --locked {}", builds::selecting(job, &["seaworthy-playground"])))?;
+    }
+
     let node = tools::program(job, "node")?;
     let mut command = job.command(node, "tests/wasm/check.mjs");
     command.arg(builds::wasm_module(job)?).arg(builds::sized(job)?);
@@ -64,24 +84,32 @@ fn run_all(job: &Job, command: &mut Command) -> Result<()> {
     Ok(())
 }
 
+/// Runs the tests whose names begin with these texts.
+fn run_named(job: &Job, command: &mut Command, names: &[&str]) -> Result<()> {
+    command.args(names.iter().map(|name| format!("--test-name-pattern=^{name}")));
+    let report = job.run(command.args(FILES))?;
+    ensure!(count(&report, "pass") == Some(names.len()), "expected {} tests to run", names.len());
+    Ok(())
+}
+
 pub(crate) fn browser(job: &Job) -> Result<()> {
     let mut command = test_runner(job)?;
     let page = job.temporary("playground.html");
     write(&page, playground::page(job)?)?;
-    command.env("SEAWORTHY_PLAYGROUND", page);
-    if job.size >= Size::Night {
-        tools::program(job, "python3")?;
-        let tests = files("tests/browser", ".test.mjs")?;
-        let is_ours = |file: &&PathBuf| file.parent().is_some_and(|parent| parent.ends_with("tests/browser"));
-        return run_all(
-            job,
-            command.args(tests.iter().filter(is_ours).filter(|file| !file.ends_with(SPEED_TEST))),
-        );
+    command.env("SEAWORTHY_PLAYGROUND", &page);
+    if job.size == Size::Gate {
+        return run_named(job, &mut command, &GATE_TESTS);
     }
-    let report = job
-        .run(command.args(GATE_TESTS.map(|name| format!("--test-name-pattern=^{name}"))).args(GATE_FILES))?;
-    ensure!(count(&report, "pass") == Some(GATE_TESTS.len()), "expected {} tests to run", GATE_TESTS.len());
-    Ok(())
+
+    tools::program(job, "python3")?;
+    let tests = files("tests/browser", ".test.mjs")?;
+    let is_ours = |file: &&PathBuf| file.parent().is_some_and(|parent| parent.ends_with("tests/browser"));
+    run_all(job, command.args(tests.iter().filter(is_ours).filter(|file| !file.ends_with(SPEED_TEST))))?;
+
+    let mut command = test_runner(job)?;
+    command.env("SEAWORTHY_PLAYGROUND", &page);
+    command.env("SEAWORTHY_BROWSER", tools::program(job, "firefox-esr")?);
+    run_named(job, &mut command, &FIREFOX_TESTS)
 }
 
 /// Writes the picture of a report that the README shows.

@@ -26,6 +26,7 @@ const PACKAGES: &[(&str, &str, Size)] = &[
     ("x86_64-w64-mingw32-gcc", "gcc-mingw-w64-x86-64-win32", Size::Night),
     ("/usr/aarch64-linux-gnu/lib/libc.so", "libc6-dev-arm64-cross", Size::Night),
     ("c++", "g++", Size::Night),
+    ("firefox-esr", "firefox-esr", Size::Night),
     ("ip", "iproute2", Size::Night),
     ("man", "man-db", Size::Night),
     ("mvn", "maven", Size::Night),
