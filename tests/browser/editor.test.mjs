@@ -146,11 +146,11 @@ test("a run scrolls neither the verdict nor the title out of view", { skip }, as
     [PHONE, ["h1", "#lessons", "#status"]],
   ]) {
     const { page, seen } = await open("", screen);
-    await openEditor(page);
+    if (parts.includes("#text")) await openEditor(page);
     for (const button of ["#run", "#next-seed"]) {
-      for (const part of parts) assert.ok(await isInView(page, part), `${part} at ${screen.width}`);
       await startRun(page, () => page.click(button));
       await redrawn(page);
+      for (const part of parts) assert.ok(await isInView(page, part), `${part} at ${screen.width}`);
     }
     assertQuiet(seen);
     await page.close();

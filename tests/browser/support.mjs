@@ -167,5 +167,6 @@ export function assertQuiet(seen) {
   assert.deepEqual(seen.errors, []);
   assert.deepEqual(seen.dialogs, []);
   const requests = seen.requests.filter((address) => !address.startsWith("blob:"));
-  assert.equal(requests.length, 1, requests.join("\n"));
+  // Firefox does not report the request for a file.
+  assert.equal(requests.length, isFirefox ? 0 : 1, requests.join("\n"));
 }

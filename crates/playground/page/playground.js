@@ -104,13 +104,15 @@ async function playInput(input, { moment = "", digest = null }) {
   const end = answer.indexOf("\n");
   const head = JSON.parse(end < 0 ? answer : answer.slice(0, end));
   if (end < 0) return showErrors(head);
+  const own = latest;
+  // The address and the report then change at the same moment.
+  if (!isPacked()) await packText();
+  if (own !== latest) return;
   const isUntouched = seedBox.value === typedSeed && seedIn(textBox.value) === seedIn(input.text);
   if (isUntouched) seedBox.value = head.seed;
   const { has_violation: hasViolation } = head;
   shown = { ...input, seed: head.seed, digest: head.digest, moment: momentOf(new URLSearchParams(moment)), hasViolation };
-  const own = latest;
-  await writeAddress();
-  if (own !== latest) return;
+  writeAddress();
   showVerdict(head, digest, input.text);
   showReport(answer.slice(end + 1), head.name, moment);
 }
@@ -194,13 +196,19 @@ function focusReport() {
  * waits for a pause in typing. */
 const address = { wanted: "", written: "", isNew: false, text: null, letters: "", timer: 0 };
 
-/** Puts the editor's content into the page's address, whether it has run or not. A reload and a link then keep every edit. */
-async function writeAddress() {
-  clearTimeout(address.timer);
-  while (isChanged() && address.text !== textBox.value) {
+const isPacked = () => !isChanged() || address.text === textBox.value;
+
+async function packText() {
+  while (!isPacked()) {
     const text = textBox.value;
     Object.assign(address, { letters: await packed(text), text });
   }
+}
+
+/** Puts the editor's content into the page's address, whether it has run or not. A reload and a link then keep every edit. */
+async function writeAddress() {
+  clearTimeout(address.timer);
+  if (!isPacked()) await packText();
   // The user has gone to another address, which is about to open.
   if (location.hash !== address.written) return;
   const parts = new URLSearchParams();
@@ -278,6 +286,7 @@ function load(path, text) {
   at("bug").value = "";
   at("problems").replaceChildren();
   textBox.value = text;
+  replacements.length = 0;
   markPicked(path);
   at("undo").disabled = !isChanged() || path === null;
   at("shows").textContent = path ? showsOf(path) : "A scenario from a link";
@@ -359,33 +368,30 @@ function setBug(bug) {
   return play();
 }
 
+/** The changes that the page has made to the text, oldest first. The browser's own undo history ends at the last one. */
+const replacements = [];
+
 /** Replaces the text in the editor, so that Ctrl+Z restores it. */
 function setText(text) {
+  if (text !== textBox.value) replacements.push({ before: textBox.value, after: text });
+  textBox.value = text;
   loaded.seedInText = seedIn(text);
-  const wasOpen = at("editor").open;
-  const before = document.activeElement;
-  const { scrollTop } = textBox;
-  // Only this command keeps the browser's undo history, and it needs the focus.
-  at("editor").open = true;
-  textBox.focus({ preventScroll: true });
-  textBox.select();
-  isReplacing = true;
-  if (document.activeElement === textBox) document.execCommand("insertText", false, text);
-  isReplacing = false;
-  if (textBox.value !== text) textBox.value = text;
-  textBox.setSelectionRange(0, 0);
-  textBox.scrollTop = scrollTop;
-  textBox.blur();
-  before?.focus({ preventScroll: true });
-  at("editor").open = wasOpen;
   at("undo").disabled = !isChanged() || loaded.path === null;
 }
 
-/** Whether the page itself is changing the text. */
-let isReplacing = false;
+function onKey(event) {
+  if (!event.ctrlKey && !event.metaKey) return;
+  if (event.key === "Enter") {
+    event.preventDefault();
+    play();
+  } else if (event.key === "z" && !event.shiftKey && replacements.at(-1)?.after === textBox.value) {
+    event.preventDefault();
+    textBox.value = replacements.pop().before;
+    onEdit();
+  }
+}
 
 function onEdit() {
-  if (isReplacing) return;
   at("undo").disabled = !isChanged() || loaded.path === null;
   // The seed that was changed last counts. An empty box stands for the one in the text.
   const seed = seedIn(textBox.value);
@@ -427,11 +433,7 @@ at("undo").addEventListener("click", async () => {
 });
 seedBox.addEventListener("input", writeAddressSoon);
 textBox.addEventListener("input", onEdit);
-textBox.addEventListener("keydown", (event) => {
-  if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
-  event.preventDefault();
-  play();
-});
+textBox.addEventListener("keydown", onKey);
 addEventListener("hashchange", () => location.hash !== address.written && open());
 
 async function begin() {
