@@ -33,7 +33,7 @@
 //! | `overview/`, `rows.rs`, `table_writer.rs` | the default view of a run; the table |
 //! | `layout.rs`, `summary.rs`, `timeline.rs` | the columns of the table; a run in two lines; client calls in time |
 //! | `narration/` | the explanation, for `explain` and the report |
-//! | `page/`, `document.rs` | the HTML report, prepared in Rust and drawn by a script; pages without a script |
+//! | `page/`, `document.rs` | the HTML report, prepared in Rust and drawn by a script; plain pages |
 //! | `svg/`, `logs/`, `history/`, `diff/` | pictures of events, logs and client calls; the comparison of two runs |
 //! | `chrome/`, `mermaid.rs`, `shiviz.rs` | the formats of other viewers |
 //! | `text.rs`, `json.rs` | counts and times as text; JSON that is safe to print |
