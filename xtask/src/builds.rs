@@ -19,6 +19,11 @@ use std::sync::OnceLock;
 pub(crate) const EXAMPLES: &[&str] =
     &["designs", "seaworthy-noraft", "seaworthy-openraft", "seaworthy-raft-rs", "small-raft"];
 
+/// The packages whose slow tests the gate builds with its own profile. Those of the others take less time
+/// unoptimised than a second build of their programs would.
+pub(crate) const OPTIMISED_TESTS: &[&str] =
+    &["seaworthy", "seaworthy-campaign", "seaworthy-fuzz", "test-wayward"];
+
 /// The package of `seaworthy-go`.
 pub(crate) const GO: &[&str] = &["seaworthy-go"];
 
@@ -80,6 +85,15 @@ pub(crate) fn members(job: &Job) -> Result<Vec<Value>> {
     Ok(members)
 }
 
+/// Returns the names of the packages that `cargo test` tests.
+pub(crate) fn default_members(job: &Job) -> Result<Vec<String>> {
+    let metadata = metadata(job)?;
+    let ids = metadata["workspace_default_members"].as_array().context("Cargo lists no default members")?;
+    let packages = metadata["packages"].as_array().context("Cargo lists no packages")?;
+    let chosen = packages.iter().filter(|package| ids.contains(&package["id"]));
+    Ok(chosen.filter_map(|package| package["name"].as_str()).map(String::from).collect())
+}
+
 /// Returns a field of the root package, such as `version`.
 pub(crate) fn package_field(job: &Job, field: &str) -> Result<String> {
     let members = members(job)?;
@@ -106,10 +120,10 @@ pub(crate) fn build(job: &Job, arguments: &str) -> Result<Artifacts> {
     Ok(Artifacts::parse(&output(&mut job.command("cargo", &arguments))?))
 }
 
-/// Builds the programs of the slow tier.
+/// Builds the optimised programs of the slow tier.
 pub(crate) fn slow_tier(job: &Job) -> Result<&'static Artifacts> {
     static BUILD: Shared<Artifacts> = Shared::new();
-    BUILD.get(|| build(job, "gate --tests --no-run"))
+    BUILD.get(|| build(job, &format!("test {} --tests --no-run", selecting(job, OPTIMISED_TESTS))))
 }
 
 /// Builds the program with a profile.

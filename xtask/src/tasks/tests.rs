@@ -9,9 +9,6 @@ use crate::tools;
 use anyhow::Result;
 use std::process::Command;
 
-/// The command of the slow tier, as CONTRIBUTING.md has it.
-const SLOW_TIER: &str = "gate --tests -- --ignored";
-
 /// The variable with which a test fails if it would skip the native engine, or if its C has a warning.
 pub(super) const STRICT: &str = "SEAWORTHY_STRICT_TESTS";
 
@@ -29,8 +26,15 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     if job.size == Size::Gate {
         let parts = PartHashes::of_this_tree(job);
         job.run(&mut strict_cargo(job, &builds::readme_command("test")?))?;
+        let skipped = parts.skip_options(job);
+        let run_slow_tests = |packages: &str| {
+            job.run(
+                strict_cargo(job, &format!("test --locked {packages} --tests -- --ignored")).args(&skipped),
+            )
+        };
+        run_slow_tests(&unoptimised(job)?)?;
         builds::slow_tier(job)?;
-        job.run(strict_cargo(job, SLOW_TIER).args(parts.skip_options(job)))?;
+        run_slow_tests(&builds::selecting(job, builds::OPTIMISED_TESTS))?;
         return parts.record_pass();
     }
 
@@ -46,6 +50,13 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     job.run(&mut command).map(drop)
 }
 
+/// Returns Cargo's options for the packages whose slow tests run in the programs of the quick tier.
+fn unoptimised(job: &Job) -> Result<String> {
+    let mut packages = builds::default_members(job)?;
+    packages.retain(|package| !builds::OPTIMISED_TESTS.contains(&package.as_str()));
+    Ok(format!("-p {}", packages.join(" -p ")))
+}
+
 /// Returns a Cargo command whose tests are [strict](STRICT).
 pub(super) fn strict_cargo(job: &Job, arguments: &str) -> Command {
     let mut command = job.command("cargo", arguments);
@@ -55,9 +66,21 @@ pub(super) fn strict_cargo(job: &Job, arguments: &str) -> Command {
 
 #[cfg(test)]
 mod unit_tests {
+    use super::*;
+    use crate::options::Options;
+
     #[test]
-    fn the_gate_runs_the_documented_command_of_the_slow_tier() {
-        let guide = crate::job::read("CONTRIBUTING.md").unwrap();
-        assert!(guide.contains(&format!("\ncargo {} ", super::SLOW_TIER)));
+    fn the_slow_tests_of_each_default_member_run_in_one_profile() {
+        let options = Options::default();
+        let job = Job::new(&options, Size::Gate, false, false).unwrap();
+        let unoptimised = unoptimised(&job).unwrap();
+        let mut selected = Vec::from_iter(unoptimised.split(' ').filter(|word| *word != "-p"));
+        selected.extend(builds::OPTIMISED_TESTS);
+        selected.sort_unstable();
+
+        let mut members = builds::default_members(&job).unwrap();
+        members.sort_unstable();
+        assert_eq!(selected, members);
+        assert!(selected.contains(&"sim-core") && !selected.contains(&"xtask"), "{selected:?}");
     }
 }
