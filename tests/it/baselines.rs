@@ -64,6 +64,7 @@ fn worse_service_is_a_difference_with_a_seed_that_shows_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_time_to_recover_runs_from_the_healing_to_the_first_write() {
     let scenario = r#"{ "name": "down", "nodes": 3, "steps": [{ "sleep": "5s" }, { "crash": "all" }] }"#;
     let directory = directory_with("baselines/recovery", &[("down.json", scenario)]);

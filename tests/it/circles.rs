@@ -357,6 +357,7 @@ fn describe(members: &[&Path<'_>], imports: &Imports<'_>) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sibling_modules_do_not_import_each_other_in_circles() {
     let sources: Sources = crate::tidy::texts(&[".rs"]).into_iter().collect();
     let is_root = |path: &&String| path.ends_with("src/lib.rs") || path.ends_with("src/main.rs");

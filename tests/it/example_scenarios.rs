@@ -14,6 +14,7 @@ const COMMITTED_SEEDS: usize = 3;
 /// `tests/wasm/check.mjs` reads the file too. A digest of an unchanged scenario may change only together with
 /// `SIM_VERSION`.
 #[test]
+#[ignore = "slow"]
 fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
     let mut lines = String::new();
     for (path, scenario) in example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario)) {

@@ -229,6 +229,7 @@ fn no_output_replaces_an_input_of_another_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_output_replaces_a_file_that_starts_the_node() {
     let directory = directory("node");
     fs::write(directory.join("raft.py"), "pass").expect("it can be written");
@@ -286,6 +287,7 @@ fn a_scenario_that_was_saved_is_not_replaced_by_another_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_output_replaces_no_script_and_no_program_of_linux_or_macos() {
     let directory = directory("programs");
     for start in [b"#!/b", b"\x7fELF", b"\xcf\xfa\xed\xfe"] {

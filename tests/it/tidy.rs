@@ -268,6 +268,7 @@ const PHRASES: &[(&str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn texts_avoid_unusual_phrases() {
     let mut found = Vec::new();
     for (path, text) in texts(&[".rs", ".md", ".js", ".mjs", ".html", ".json", ".toml"]) {

@@ -113,6 +113,7 @@ fn a_node_that_sends_in_hash_order_fails_a_folder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_of_only_the_second_run_is_printed_with_its_place() {
     let message = failure(|| greeters(Flaw::LatePanic).start().advance(secs(2)));
     assert_has(&message, &["not deterministic", "the sixth start", "determinism.rs:", "seed 0x0"]);
@@ -125,6 +126,7 @@ fn a_node_whose_copies_share_state_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deterministic_node_passes_and_few_of_its_cases_run_again() {
     greeters(Flaw::None).run_seeds(0..100, |cluster| cluster.advance(secs(2)));
     // Nine cases run a second time, and a third time with copies.

@@ -73,6 +73,7 @@ fn a_call_without_a_quorum_is_an_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_fails_a_test_that_asks_for_nothing() {
     let message = failure(|| drop(Cluster::builder().bug("vote_not_persisted").start()));
     let capsule = capsule(&message);

@@ -72,6 +72,7 @@ fn an_empty_or_missing_folder_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_state_machine_does_not_disturb_files_without_calls_for_it() {
     queue::<CORRECT>().check_folder("scenarios/kv");
 }

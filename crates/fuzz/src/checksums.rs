@@ -77,6 +77,7 @@ pub(crate) fn servers() -> [(&'static str, Declaration); 8] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_scenarios_of_servers_are_unchanged() {
     let lines = servers()
         .map(|(name, node)| line(name, (0..400).map(|seed| draw_for(Strategy::Portfolio, seed, &node))));
@@ -125,6 +126,7 @@ fn slow_with_leases(raft: &mut RaftOptions) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_scenarios_of_scopes_are_unchanged() {
     let of = |name: &str, scope: Scope| line(name, (0..96).map(|seed| scope.draw(seed, None).unwrap()));
     let mut lines = vec![

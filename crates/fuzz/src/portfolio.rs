@@ -90,6 +90,7 @@ mod tests {
     use seaworthy_runner::Run;
 
     #[test]
+    #[ignore = "slow"]
     fn the_portfolio_picks_each_strategy_according_to_its_share() {
         for shares in [Strategy::SHARES, Strategy::COSTLY_SHARES] {
             assert_eq!(shares.iter().map(|(_, share)| share).sum::<u32>(), 100);

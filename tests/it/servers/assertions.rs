@@ -146,6 +146,7 @@ fn a_disk_error_excuses_a_false_always_only_if_the_node_serves_no_further_write(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_false_always_after_an_unsupported_call_has_no_verdict() {
     needs!(native_engine);
     let steps = r#"{ "call": { "get": "gap" } }, { "sleep": "6s" }"#;

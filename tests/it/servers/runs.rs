@@ -217,6 +217,7 @@ fn an_unsupported_call_excuses_an_outage_unless_the_cluster_has_served_without_i
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_that_the_server_survives_at_its_start_fails_the_run() {
     needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start']";

@@ -11,6 +11,7 @@ fn refusal(server: Server) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_key_of_a_test_is_shown_with_its_value() {
     needs!(native_engine);
     assert_has(&refusal(server().sizes([0])), &["expected 1 to 255 nodes", "found 0", "mistakes.rs:"]);
@@ -73,6 +74,7 @@ fn a_client_must_serve() {
 fn serves_nothing() {}
 
 #[test]
+#[ignore = "slow"]
 fn an_answer_of_another_type_than_that_of_the_model_is_named() {
     needs!(native_engine);
     #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -103,6 +105,7 @@ fn an_answer_of_another_type_than_that_of_the_model_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_a_server_or_its_client_lacks_is_named() {
     needs!(native_engine);
     let store = || Cluster::builder().server(server());

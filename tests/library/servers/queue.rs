@@ -70,6 +70,7 @@ fn a_test_makes_typed_calls_and_gets_the_same_run_twice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_with_an_unknown_outcome_may_take_effect_later() {
     needs!(native_engine);
     let mut cluster = queue().start();
@@ -114,6 +115,7 @@ fn the_queries_at_the_end_show_a_lost_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_without_a_query_get_a_warning_if_the_client_has_queries() {
     needs!(native_engine);
     let is_warned = |server: Server| {

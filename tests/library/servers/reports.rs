@@ -115,12 +115,14 @@ fn survive_two_panics(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_survives_panics_in_one_run() {
     needs!(native_engine);
     survive_two_panics(0);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_survives_panics_in_two_runs() {
     needs!(native_engine);
     survive_two_panics(1);

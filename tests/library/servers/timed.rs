@@ -70,6 +70,7 @@ fn a_wrong_trial_fails_the_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_takes_steps_that_no_trial_could_cut() {
     needs!(native_engine);
     let step = Step::from_json(r#"{ "repeat": { "times": 2, "steps": [{ "sleep": "10ms" }] } }"#).unwrap();

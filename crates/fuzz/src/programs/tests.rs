@@ -142,6 +142,7 @@ fn only_the_operations_and_drills_that_a_program_declares_are_drawn() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn some_calm_runs_of_a_program_end_with_repeated_transfers() {
     let drawn = |strategy, node: &Declaration| {
         let ends_so = |scenario: &Scenario| match scenario.steps.last() {

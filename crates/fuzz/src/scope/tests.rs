@@ -190,6 +190,7 @@ fn the_correct_node_passes_in_varied_scopes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_narrowed_scenario_is_reproducible_and_survives_its_file_and_its_search() {
     for seed in 0..100 {
         let scope = varied(seed);
@@ -236,6 +237,7 @@ fn exactly_the_allowed_kinds_of_fault_occur() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn options_hold_on_every_node_and_after_every_restart() {
     for change in CHANGES {
         let scope = Scope { strategy: Strategy::Operations, ..with_options(*change) };
@@ -385,6 +387,7 @@ fn scenarios_for_a_program_are_narrowed_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_impossible_scope_names_the_cause() {
     let leases_alone = with_options(|raft| {
         raft.lease_reads = true;

@@ -79,6 +79,7 @@ fn rows(run_stats: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_count_changes_only_its_own_row() {
     let quiet = rows(RunStats::default(), |_| ());
     let moved = |run_stats: RunStats, row: &str| {

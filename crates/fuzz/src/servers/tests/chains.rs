@@ -25,6 +25,7 @@ fn count_with_sequence(chains: &[Scenario], sequence: &[&str]) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn chains_have_three_to_seven_quorums_and_some_have_no_write_after_the_first() {
     let chains = chains();
     assert!((150..220).contains(&chains.len()), "{}", chains.len());

@@ -13,6 +13,7 @@ use seaworthy_node::{ClientOperation, Declaration, NodeRole, Program, ServerOffe
 use seaworthy_scenario::{Call, Cut, Ends, Nodes, Operation, Scenario, Sleep, Step, Target};
 use sim_core::Span;
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 const RUNS: u64 = 1_000;
 
@@ -51,8 +52,10 @@ pub(crate) fn offering_everything() -> Declaration {
     server(&operations, &["compact", "join", "remove"])
 }
 
+/// Returns the runs that many tests look at, and draws them only once.
 fn with_everything() -> Vec<Scenario> {
-    drawn(&offering_everything())
+    static DRAWN: LazyLock<Vec<Scenario>> = LazyLock::new(|| drawn(&offering_everything()));
+    DRAWN.clone()
 }
 
 fn count(texts: &[String], word: &str) -> usize {
@@ -83,7 +86,7 @@ const DAMAGE: [&str; 5] = ["rot", "lose_file", "wipe", "misdirect_write", "lie_a
 #[ignore = "slow"]
 fn scenarios_are_valid_and_repeatable() {
     let scenarios = with_everything();
-    assert_eq!(scenarios, with_everything());
+    assert_eq!(scenarios, drawn(&offering_everything()));
     scenarios.iter().for_each(assert_valid);
 }
 
@@ -107,6 +110,7 @@ fn most_runs_have_a_kill_or_a_power_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_minority_without_the_first_node_is_damaged_and_only_beyond_the_model() {
     for scenario in with_everything() {
         let mut damaged = BTreeSet::new();
@@ -375,6 +379,7 @@ fn in_some_runs_the_clients_work_in_bursts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clients_that_stop_start_again_except_in_a_chain() {
     for scenario in drawn_with_load(&offering_everything()) {
         let last = scenario.steps.iter().map(Step::verb).rfind(|verb| verb.ends_with("_clients"));

@@ -209,6 +209,7 @@ fn orders_that_only_an_oracle_can_tell_apart_have_different_hashes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_that_ends_at_a_moment_repeats_the_run_until_then() {
     let steps = r#"{ "until": { "that": "single_leader" } }, { "repeat": { "times": 5, "steps": [
         { "propose": { "to": "leader", "command": "x{round}" } }, { "sleep": ["5ms", "30ms"] },

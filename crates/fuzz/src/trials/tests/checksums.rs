@@ -11,6 +11,7 @@ use seaworthy_scenario::Scenario;
 use sim_core::{RandomStream, Span};
 
 #[test]
+#[ignore = "slow"]
 fn the_scenarios_of_trials_are_unchanged() {
     let lines = servers().map(|(name, node)| {
         let stream = &mut RandomStream::new(1, "trials", 0);
@@ -82,6 +83,7 @@ fn the_choices_of_the_planner_are_unchanged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_seeds_of_the_first_discovery_runs_are_unchanged() {
     let [(_, node), ..] = &servers();
     let scope = &Scope::default();

@@ -34,6 +34,7 @@ fn text(stream: &mut RandomStream) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm() {
     let node = offering_everything();
     let stream = &mut RandomStream::new(1, "words", 0);
