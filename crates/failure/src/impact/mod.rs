@@ -24,10 +24,10 @@ use std::sync::Arc;
 
 /// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
 /// A larger budget would miss fewer impacts, but the user may wait for all of it when there is none.
-pub const EVENTS_MAX: u64 = 1_500_000;
+pub const EVENTS_MAX: u64 = 750_000;
 
 /// Costly nodes and nodes in a child process get this part of the budget: all of it would last many seconds.
-const SLOW_NODE_DIVISOR: u64 = 4;
+const SLOW_NODE_DIVISOR: u64 = 2;
 
 /// What users of the cluster would suffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Orders the runs of the impact search, keeps their budget, and decides which of them count.
 //!
 //! A run that breaks the rule is continued in several ways. If one of them breaks more properties, it is
-//! closer to an impact, and the search continues from there. An impact nearly always follows such a second
-//! breach, so a search that sees none ends early.
+//! closer to an impact, and the search continues from there. The run of the capsule shows its impact soon or
+//! never, so the search ends early if no drawn run breaks the rule.
 //!
 //! Entries that differ only in their terms, such as the empty entries of two leaders, have no impact. A run
 //! reports only the first violation of each property, so those entries can hide a later difference between
@@ -36,8 +36,8 @@ const TRIES_OF_NEARER: u32 = 10;
 /// a more convincing report against a longer wait.
 const IMPROVING_DIVISOR: u64 = 2;
 
-/// The search has only this part of its budget, until the broken rule has led to a second breach.
-const HOPELESS_DIVISOR: u64 = 3;
+/// The search has only this part of its budget, until a drawn run has broken the rule.
+const HOPELESS_DIVISOR: u64 = 4;
 
 /// A run with more records before its impact is too long to be shrunk within the budget.
 const RECORDS_SHORT: u64 = 1_000;
@@ -68,7 +68,7 @@ pub(super) struct Search<'a> {
     budget: u64,
     /// The events that may still be spent.
     left: u64,
-    /// The events that are held back until a run has a second breach.
+    /// The events that are held back until a drawn run has broken the rule.
     reserve: u64,
     runs: u32,
     found: Option<(Rank, Capsule)>,
@@ -93,18 +93,23 @@ impl<'a> Search<'a> {
     /// Returns the number of runs, and the capsule of the most convincing impact, which is not shrunk.
     pub(super) fn run(mut self) -> Result<(u32, Option<Capsule>), Unavailable> {
         for scenario in self.candidates.of_capsule() {
-            self.follow(scenario, TRIES_OF_CAPSULE)?;
+            if let Some(outcome) = self.attempt(&scenario)? {
+                self.follow(scenario, outcome, TRIES_OF_CAPSULE)?;
+            }
         }
         while self.left > 0 {
             let scenario = self.candidates.drawn();
-            self.follow(scenario, TRIES_OF_DRAWN)?;
+            if let Some(outcome) = self.attempt(&scenario)? {
+                self.left += core::mem::take(&mut self.reserve);
+                self.follow(scenario, outcome, TRIES_OF_DRAWN)?;
+            }
         }
         Ok((self.runs, self.found.map(|(_, capsule)| capsule)))
     }
 
-    /// Runs a scenario. If it breaks the rule, continues it from its last breach.
-    fn follow(&mut self, scenario: Scenario, mut tries: u32) -> Result<(), Unavailable> {
-        let mut nearest = self.attempt(&scenario)?.map(|outcome| (scenario, outcome));
+    /// Continues a run that breaks the rule from its last breach.
+    fn follow(&mut self, scenario: Scenario, outcome: Outcome, mut tries: u32) -> Result<(), Unavailable> {
+        let mut nearest = Some((scenario, outcome));
         while self.left > 0
             && let Some((scenario, outcome)) = nearest.take()
         {
@@ -147,17 +152,13 @@ impl<'a> Search<'a> {
             return Ok(None);
         }
 
-        let is_within_model = outcome.causes().iter().all(|(cause, _)| !cause.is_fault());
-        if is_within_model && breaches(&outcome).len() > 1 {
-            self.left += core::mem::take(&mut self.reserve);
-        }
-
         for violation in outcome.violation().into_iter().chain(outcome.tolerated()) {
             let rank = Rank::of(violation);
             if self.counts(violation, &outcome) && self.found.as_ref().is_none_or(|(best, _)| rank < *best) {
                 self.keep(rank, violation, scenario)?;
             }
         }
+        let is_within_model = outcome.causes().iter().all(|(cause, _)| !cause.is_fault());
         Ok(is_within_model.then_some(outcome))
     }
 

@@ -21,7 +21,8 @@ type Pass = fn(&mut Search<'_>);
 
 /// The passes, each with the most events that it may take from the budget. The passes that only look for a
 /// better starting point get a fraction, because they may find nothing.
-const PASSES: [(Pass, u64); 7] = [
+const PASSES: [(Pass, u64); 8] = [
+    (remove_steps_of_impact, SHARE / 2),
     (check_liveness_earlier, EVENTS_MAX / 4),
     (start_from_final_disks, EVENTS_MAX / 4),
     (find_other_runs, SHARE),
@@ -86,6 +87,9 @@ fn simplify_events(search: &mut Search<'_>, plan: &mut Plan) {
 /// give a result that is short enough to keep.
 const DELIVERIES_MAX: u64 = 100;
 
+/// The most events of an impact that are written out. An impact has a small budget, which more would use up.
+const IMPACT_EVENTS_MAX: u64 = 300;
+
 /// The result depends on what is removed first, so several orders may be tried.
 const ORDERS: [(Nearest, End); 3] =
     [(Nearest::Oldest, End::Last), (Nearest::Newest, End::Last), (Nearest::Oldest, End::First)];
@@ -109,7 +113,7 @@ pub(super) fn reproductions(
             return search.results;
         }
         search.reducer.budget.allow(SHARE);
-        remove_calls(&mut search);
+        remove_written_steps(&mut search);
     }
 
     for (pass, events) in method.passes {
@@ -151,8 +155,15 @@ fn shrink_sequence_of_calls(search: &mut Search<'_>) {
     }
 }
 
-/// Removes steps as they are written, before the messages of hundreds of calls become steps too.
-fn remove_calls(search: &mut Search<'_>) {
+/// Shortens the run of an impact, for which no other runs are sought.
+fn remove_steps_of_impact(search: &mut Search<'_>) {
+    if search.reducer.lead_up.is_some() {
+        remove_written_steps(search);
+    }
+}
+
+/// Removes steps as they are written, before hundreds of messages become steps too.
+fn remove_written_steps(search: &mut Search<'_>) {
     let mut plan = plan::written(&search.scenario);
     search.reducer.minimise(&mut plan);
 
@@ -217,7 +228,9 @@ fn shrink_found(search: &mut Search<'_>) {
 
 /// Shrinks the run itself, unless it is ten times as long as a result: it is then unlikely to shrink to less.
 fn shrink_original(search: &mut Search<'_>) {
-    if !(search.has_minimal() && search.has_at_most(search.run.size().events() / 10)) {
+    if search.reducer.lead_up.is_some() && search.run.size().events() > IMPACT_EVENTS_MAX {
+        shrink_steps(search);
+    } else if !(search.has_minimal() && search.has_at_most(search.run.size().events() / 10)) {
         // If another run gave a result, other orders do not help.
         let orders = if search.results.is_empty() { &ORDERS[..] } else { &ORDERS[..1] };
         search.shrink(forms(&search.scenario, &search.run), orders);
