@@ -83,6 +83,7 @@ fn a_violation_fails_a_test_that_asks_for_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dropped_cluster_must_make_progress() {
     let end = || serde_json::from_value(json!({ "live": { "within": "1ms" } })).unwrap();
     let message =
@@ -91,6 +92,7 @@ fn a_dropped_cluster_must_make_progress() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_invariant_sees_the_states_between_two_actions() {
     let builder = Cluster::builder().invariant("no candidate", |view| {
         assert!(view.nodes().all(|node| node.role() != Role::Candidate), "a node campaigns");

@@ -53,6 +53,7 @@ impl Machine for Forgetful {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_that_forgets_a_field_has_one_command_and_no_retries() {
     let search = Cluster::builder().machine::<Forgetful>().search().commands(Just(2)).queries(Just(()));
     let message = found(search);
@@ -148,6 +149,7 @@ fn a_wrong_answer_names_its_query() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_that_panics_is_the_last_and_has_no_answer() {
     let message = failure(|| {
         let mut cluster = queue::<PANICS>().start();

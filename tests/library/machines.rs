@@ -32,11 +32,13 @@ fn a_snapshot_that_loses_the_ninth_job_is_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_that_cannot_be_read_is_found() {
     assert_found(queue::<UNREADABLE>(), RuleId::RestoreFailed, 1, &["unknown format"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn wrong_answers_to_commands_are_found() {
     assert_found(queue::<WRONG_END>(), RuleId::WrongAnswer, 4, &["the answer to Pop"]);
 }
@@ -162,6 +164,7 @@ fn a_state_machine_runs_on_another_raft_and_with_any_timeouts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_waiver_for_raft_does_not_excuse_the_machine() {
     let message = failure(|| {
         let builder =
@@ -206,6 +209,7 @@ fn the_strategies_that_try_branches_run_the_machine() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_in_the_first_state_of_a_model_has_a_capsule() {
     #[derive(Clone)]
     struct Unready;

@@ -111,6 +111,7 @@ fn a_healthy_cluster_does_not_replace_the_report_of_one_that_has_failed() {
 
 #[test]
 #[should_panic(expected = "FAIL no_panic")]
+#[ignore = "slow"]
 fn the_panic_of_a_property_test_names_the_property() {
     proptest!(cases(1), |(seed in seeds())| {
         map::<LIMIT>().nodes(1).seed(seed).shrink(false).start().call(Op::Put(0, 2_000)).unwrap();

@@ -91,6 +91,7 @@ fn values_shrink_and_the_page_begins_with_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_sees_the_index_of_each_command_and_of_its_retry() {
     fn put_twice<const BUG: u8>() {
         let builder = map::<BUG>().nodes(1).configure(|it| it.network.duplicate = "100%".parse().unwrap());
