@@ -198,6 +198,18 @@ impl<'a> CampaignConclusion<'a> {
         warnings
     }
 
+    /// Replaces the warning about lost processes, because shrinking may lose more. Returns it if it is new.
+    pub(crate) fn update_losses(&mut self, lost: Option<String>) -> Option<Warning> {
+        let new = Warning::LostProcess(lost?);
+        let warnings = &mut self.conclusion.warnings;
+        match warnings.iter().position(|warning| matches!(warning, Warning::LostProcess(_))) {
+            Some(index) if warnings[index] == new => return None,
+            Some(index) => warnings[index] = new.clone(),
+            None => warnings.push(new.clone()),
+        }
+        Some(new)
+    }
+
     /// Returns the runs without a result. A search that stops at a finding leaves out the later runs on
     /// purpose.
     fn missing_runs(&self) -> Option<Warning> {

@@ -34,10 +34,14 @@ pub(crate) fn report(
         Format::Text => {
             text::print_beginning(campaign, output)?;
             examine(campaign, examination, output, kind::print)?;
+            if let Some(warning) = campaign.update_losses(context.loss_warning()) {
+                output.line(&warning.printable())?;
+            }
             text::print_end(campaign, output)?;
         }
         Format::Json => {
             examine(campaign, examination, output, |_, _, _, _| Ok(()))?;
+            campaign.update_losses(context.loss_warning());
             context.print_json(json::document(campaign), output)?;
         }
     }
