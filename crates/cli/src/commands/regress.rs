@@ -8,6 +8,8 @@ use crate::input::files;
 use crate::nodes::Nodes;
 use crate::reports::junit::{self, Package};
 use crate::reports::suite;
+use crate::reports::warnings::print_reason;
+use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_campaign::Watch;
@@ -34,6 +36,12 @@ fn check_all(
     let mut check = SuiteCheck::new(&nodes, &args.nearby, args.format == Format::Text);
     let mut rows = Vec::new();
     for path in &paths {
+        if interrupt::is_requested() {
+            break;
+        }
+        // Only a shrink can end early, so a signal must not wait for the other runs.
+        interrupt::stop_listening();
+
         let watch = Watch::start();
         let result = check.check(path, output);
         suite::add_to_junit(junit, path, &result, watch.elapsed());
@@ -43,11 +51,15 @@ fn check_all(
         }
     }
 
-    let (conclusion, counts) = check.conclude();
+    let (mut conclusion, counts) = check.conclude();
+    if counts.all < paths.len() {
+        conclusion.reason = Some(format!("interrupted after {} of {} capsules", counts.all, paths.len()));
+    }
     match args.format {
         Format::Json => context.print_json(suite::document(&conclusion, counts, &rows), output)?,
         Format::Text if output.quiet && !conclusion.needs_attention() => {}
         Format::Text => output.line(&suite::summary(&conclusion, counts))?,
     }
+    print_reason(&conclusion, output);
     Ok(conclusion)
 }

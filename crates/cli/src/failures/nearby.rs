@@ -3,12 +3,13 @@
 use crate::args::NearbyOptions;
 use crate::context::Context;
 use crate::failures::saving::{self, SavedCapsule};
-use crate::failures::shrinking::shrink_with_spinner;
+use crate::failures::shrinking::{shrink_until, shrink_with_spinner};
 use crate::nodes::Nodes;
+use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use core::fmt::Display;
-use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck, search_nearby_in_parallel};
+use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck, StopFlag, search_nearby_in_parallel};
 use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{self, Replay, Tool, page};
@@ -18,6 +19,7 @@ use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Returns the options with which the command line checks a capsule.
 pub(crate) fn regression_check(options: &NearbyOptions) -> RegressionCheck {
@@ -53,7 +55,8 @@ pub(crate) fn save_others(
 }
 
 /// Makes up to `runs` runs near a capsule until one has its failure, and writes a capsule of that one, unless
-/// this command has `written` one for the same failure.
+/// this command has `written` one for the same failure. If that run fails the command, this starts to
+/// [listen](interrupt::listen) for signals.
 pub(crate) fn search(
     capsule: &Capsule,
     runs: u64,
@@ -70,18 +73,24 @@ pub(crate) fn search(
     if !written.contains(&path)
         && let Some(scenario) = &search.scenario
     {
-        let heading = &saving::headings(context);
+        let heading = &saving::headings_until(Arc::new(interrupt::is_requested), context);
         let destination = Destination { folder: &options.capsules, name: Some(&name), heading };
         let recordings = &Recordings::default();
         let shrink = |new: &mut Capsule| {
             // The last write reports an error.
             let is_saved = capsule::write(&options.capsules, &name, &new.to_json()).is_ok();
-            if is_saved && !capsule.is_injected() && outcome.verdict.is_failure() {
+            if capsule.is_injected() || !outcome.verdict.is_failure() {
+                return shrink_with_spinner(new, recordings, output).map(drop);
+            }
+
+            let stop = interrupt::listen();
+            if is_saved {
                 let verdict = report::verdict_lines(scenario, outcome).swap_remove(0);
                 let replay = context.replay_of(&path).command("replay", None);
                 output.info(&format!("{verdict}\nreplay: {replay}"));
             }
-            shrink_with_spinner(new, recordings, output).map(drop)
+            shrink_after_verdict(&stop, new, recordings, output);
+            Ok(())
         };
         if let Some(saved) = save(scenario, outcome, capsule.limits(), recordings, destination, shrink)? {
             written.extend(SavedCapsule::of(saved, output).path);
@@ -90,6 +99,26 @@ pub(crate) fn search(
 
     search.capsule = written.get(&path).cloned();
     Ok(search)
+}
+
+/// Shrinks a capsule until a signal comes. Neither that nor an error changes the verdict.
+fn shrink_after_verdict(
+    stop: &StopFlag,
+    capsule: &mut Capsule,
+    recordings: &Recordings,
+    output: &mut Output,
+) {
+    let earlier = capsule.reproduction.clone();
+    let result = shrink_until(interrupt::is_requested, capsule, recordings, output);
+    if let Err(error) = stop.unless_abandoned(result) {
+        output.warn(&format!("the failure was not shrunk: {error}"));
+    }
+
+    if stop.is_set() {
+        // Half a shrink must not replace the result of an earlier one.
+        capsule.reproduction = earlier.or_else(|| capsule.reproduction.take());
+        output.info("interrupted; the capsule has the shortest run so far");
+    }
 }
 
 /// Makes the runs on several threads, and shows the progress.
