@@ -36,7 +36,7 @@ const TRIES_OF_NEARER: u32 = 10;
 /// a more convincing report against a longer wait.
 const IMPROVING_DIVISOR: u64 = 2;
 
-/// The search has only this part of its budget, until a drawn run has broken the rule.
+/// Drawn runs get only this part of the budget, until one of them has broken the rule.
 const HOPELESS_DIVISOR: u64 = 4;
 
 /// A run with more records before its impact is too long to be shrunk within the budget.
@@ -85,9 +85,7 @@ impl<'a> Search<'a> {
         let rule = Some(capsule.violation.signature());
         let lead_up = LeadUp { rule, has_fault: false, has_equal_commands: false };
         let candidates = Candidates::new(capsule);
-        let left = budget.div_ceil(HOPELESS_DIVISOR);
-        let reserve = budget - left;
-        Self { capsule, candidates, lead_up, meter, budget, left, reserve, runs: 0, found: None, stop }
+        Self { capsule, candidates, lead_up, meter, budget, left: budget, reserve: 0, runs: 0, found: None, stop }
     }
 
     /// Returns the number of runs, and the capsule of the most convincing impact, which is not shrunk.
@@ -96,6 +94,11 @@ impl<'a> Search<'a> {
             if let Some(outcome) = self.attempt(&scenario)? {
                 self.follow(scenario, outcome, TRIES_OF_CAPSULE)?;
             }
+        }
+
+        if self.found.is_none() {
+            self.reserve = self.left.saturating_sub(self.budget.div_ceil(HOPELESS_DIVISOR));
+            self.left -= self.reserve;
         }
         while self.left > 0 {
             let scenario = self.candidates.drawn();
