@@ -5,7 +5,7 @@
 
 use seaworthy_record::text::inert;
 use sim_core::disk::tree::{Bytes, Contents, Inode, Tree};
-use sim_core::small_map::SmallSet;
+use std::collections::BTreeSet;
 
 /// The most bytes of a name that are kept. File systems allow 255, and a name may get two suffixes.
 const NAME_MAX: usize = 230;
@@ -32,7 +32,7 @@ pub(super) enum Kind<'a> {
 /// Returns all that has a name in a tree, sorted by name. A directory comes before its entries.
 pub(super) fn items(tree: &Tree) -> Vec<Item<'_>> {
     let mut items = Vec::new();
-    let mut seen = SmallSet::new();
+    let mut seen = BTreeSet::new();
     let mut next = vec![(String::new(), Inode::ROOT)];
 
     while let Some((path, inode)) = next.pop() {

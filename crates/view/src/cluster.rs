@@ -10,8 +10,8 @@ use crate::node_roles::NodeRoles;
 use crate::program::{observed_in, recognition_in};
 use crate::reader::{self, Reader};
 use seaworthy_record::record::{Answer, ClientNote, Note, Observation, ProgramNote, Record, Request, Role};
-use sim_core::small_map::SmallSet;
 use sim_core::{Fault, ProcessId};
+use std::collections::BTreeSet;
 
 /// The state of a node, as one letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
@@ -166,7 +166,7 @@ impl Voters {
 #[derive(Clone, Debug)]
 pub struct Cluster {
     nodes: Vec<Node>,
-    cuts: SmallSet<(ProcessId, ProcessId)>,
+    cuts: BTreeSet<(ProcessId, ProcessId)>,
     voters: Voters,
     pub(crate) roles: NodeRoles,
     reader: &'static dyn Reader,
@@ -177,7 +177,7 @@ impl Cluster {
     pub fn new(nodes: u16) -> Self {
         Self {
             nodes: vec![Node::default(); usize::from(nodes)],
-            cuts: SmallSet::new(),
+            cuts: BTreeSet::new(),
             voters: Voters::default(),
             roles: NodeRoles::default(),
             reader: reader::of(None),

@@ -1,7 +1,7 @@
 //! A list by log index that forgets its beginning, so that the memory of oracles does not grow with a cluster
 //! that compacts its logs.
 
-use sim_core::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 /// Items by index, from 1. Those up to the base are forgotten.
 ///
@@ -14,19 +14,19 @@ pub(super) struct LogWindow<T> {
     /// The index of the first stored item. Some items at the front may be forgotten but not yet removed.
     begin: u64,
     /// Items after a gap.
-    after_gap: SmallMap<u64, T>,
+    after_gap: BTreeMap<u64, T>,
 }
 
 impl<T> Default for LogWindow<T> {
     fn default() -> Self {
-        Self { base: 0, items: Vec::new(), begin: 1, after_gap: SmallMap::new() }
+        Self { base: 0, items: Vec::new(), begin: 1, after_gap: BTreeMap::new() }
     }
 }
 
 impl<T> LogWindow<T> {
     /// Creates an empty window that begins after `base`.
     pub(super) const fn after(base: u64) -> Self {
-        Self { base, items: Vec::new(), begin: base + 1, after_gap: SmallMap::new() }
+        Self { base, items: Vec::new(), begin: base + 1, after_gap: BTreeMap::new() }
     }
 
     /// Returns the last forgotten index, or 0.
@@ -73,7 +73,7 @@ impl<T> LogWindow<T> {
                 self.join();
             }
         } else if index > self.last_index() {
-            self.after_gap.get_or_insert(index, item);
+            self.after_gap.entry(index).or_insert(item);
         }
     }
 
@@ -98,15 +98,8 @@ impl<T> LogWindow<T> {
     /// Moves the items that no longer follow a gap into the list.
     #[cold]
     fn join(&mut self) {
-        if !self.after_gap.contains_key(&(self.last_index() + 1)) {
-            return;
-        }
-        for (index, item) in core::mem::take(&mut self.after_gap) {
-            if index == self.last_index() + 1 {
-                self.items.push(item);
-            } else {
-                self.after_gap.insert(index, item);
-            }
+        while let Some(item) = self.after_gap.remove(&(self.last_index() + 1)) {
+            self.items.push(item);
         }
     }
 
@@ -124,7 +117,7 @@ impl<T> LogWindow<T> {
         let last = self.last_index();
         self.base = index;
         if !self.after_gap.is_empty() {
-            self.after_gap.retain(|other, _| *other > index);
+            self.after_gap = self.after_gap.split_off(&(index + 1));
         }
         if index >= last {
             self.items.clear();

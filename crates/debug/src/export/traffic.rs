@@ -9,6 +9,7 @@
 use etherparse::{PacketBuilder, TcpHeader, TcpOptionElement};
 use seaworthy_record::record::Record;
 use sim_core::Stamp;
+use sim_core::order::sorted_map;
 use sim_core::record::{Packet, Sequence};
 use sim_core::small_map::SmallMap;
 use sim_core::tcp::{SegmentKind, SocketId, address_of};
@@ -173,7 +174,7 @@ impl Traffic {
 /// Returns the [fates](Traffic::fates) of messages. A message is delivered if any copy of it is.
 pub(super) fn fates(lines: &[(Stamp, Record)]) -> SmallMap<u64, (&'static str, u64)> {
     let mut undelivered = BTreeMap::new();
-    let mut fates = SmallMap::new();
+    let mut fates = Vec::new();
     for (stamp, record) in lines {
         let (sent, fate) = match record {
             Record::Sent { id, .. } => {
@@ -186,10 +187,10 @@ pub(super) fn fates(lines: &[(Stamp, Record)]) -> SmallMap<u64, (&'static str, u
         };
 
         if let Some(sent) = sent {
-            fates.insert(sent, (fate, stamp.number));
+            fates.push((sent, (fate, stamp.number)));
         }
     }
-    fates
+    sorted_map(fates)
 }
 
 fn words(words: &[u32]) -> Vec<u8> {

@@ -11,6 +11,7 @@ use crate::call::{OnSignal, Result, fail_if};
 use crate::descriptors::FileId;
 use crate::{Current, Kernel, State, TaskId};
 use sim_core::small_map::{SmallMap, SmallSet};
+use std::collections::{BTreeMap, BTreeSet};
 use syscalls::{Errno, Sysno};
 
 /// The end of a lock that covers all that a file will ever have.
@@ -68,9 +69,9 @@ impl Lock {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Locks {
     /// The locks on each file that has any.
-    held: SmallMap<Identity, Vec<Lock>>,
+    held: BTreeMap<Identity, Vec<Lock>>,
     /// The files with a lock that only a mapping keeps.
-    kept_by_mappings: SmallSet<Identity>,
+    kept_by_mappings: BTreeSet<Identity>,
     /// What each thread has last waited for. A signal may have ended that wait.
     wanted: SmallMap<TaskId, Lock>,
     /// Whether any thread has ever waited for a lock.

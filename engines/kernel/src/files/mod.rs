@@ -85,7 +85,7 @@ pub(crate) struct Files {
     mounts: Arc<Mounts>,
     open: BTreeMap<FileId, OpenFile>,
     /// How often each file of the disk is among those.
-    openings: SmallMap<Inode, usize>,
+    openings: BTreeMap<Inode, usize>,
     /// The number of files that have been opened.
     opened: u64,
     processes: SmallMap<TaskId, ProcessFiles>,

@@ -296,7 +296,7 @@ impl Current<'_> {
         let files = &mut self.kernel.files;
         files.opened += 1;
         if let Node::Disk(node) = &node {
-            *files.openings.get_or_default(node.inode) += 1;
+            *files.openings.entry(node.inode).or_default() += 1;
         }
         files.open.insert(
             FileId(files.opened),

@@ -26,7 +26,8 @@ use core::ops::Range;
 use disk_files::CachedFile;
 use seaworthy_trap::{GUEST_END, SharedMemory};
 use sim_core::disk::tree::Inode;
-use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::small_map::SmallMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The top of the first thread's stack.
@@ -99,7 +100,7 @@ impl Spaces {
 
     /// Returns each piece of shared memory that has no file, once.
     fn shared_pieces(&self) -> Vec<&Arc<SharedMemory>> {
-        let mut seen = SmallSet::new();
+        let mut seen = BTreeSet::new();
         let mut pieces = Vec::new();
         for region in self.all.values().flat_map(|space| space.regions.iter()) {
             if let Contents::Shared { memory, .. } = &region.contents

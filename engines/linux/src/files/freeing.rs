@@ -9,7 +9,7 @@ use super::calls::Handle;
 use crate::host::{Fx, Host};
 use crate::memory::is_in_memory;
 use sim_core::disk::tree::Inode;
-use sim_core::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 /// The disk is searched once there is one removal for this many open files.
 const OPEN_FILES_PER_REMOVAL: usize = 16;
@@ -24,20 +24,20 @@ struct Held {
 /// The files and directories that are open.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Holders {
-    on_disk: SmallMap<Inode, Held>,
-    in_memory: SmallMap<Inode, Held>,
+    on_disk: BTreeMap<Inode, Held>,
+    in_memory: BTreeMap<Inode, Held>,
     /// The number of files of the disk that may have become unused since the last search.
     removals: usize,
 }
 
 impl Holders {
-    const fn like(&mut self, inode: Inode) -> &mut SmallMap<Inode, Held> {
+    const fn like(&mut self, inode: Inode) -> &mut BTreeMap<Inode, Held> {
         if is_in_memory(inode) { &mut self.in_memory } else { &mut self.on_disk }
     }
 
     /// Counts a new handle.
     pub(super) fn add(&mut self, inode: Inode) {
-        self.like(inode).get_or_default(inode).handles += 1;
+        self.like(inode).entry(inode).or_default().handles += 1;
     }
 
     /// Forgets a handle. Returns whether it was the last one of a file that has lost a name.

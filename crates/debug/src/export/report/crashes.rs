@@ -4,8 +4,8 @@ use crate::files::{self, Kind};
 use seaworthy_failure::words::counted;
 use seaworthy_view::dump;
 use sim_core::disk::tree::{Bytes, Tree};
-use sim_core::order::sort_by_key;
-use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::order::{sort_by_key, sorted_map, sorted_set};
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 
 /// The most changed files of a crash that are described, and the most unchanged ones.
@@ -32,7 +32,7 @@ pub(crate) fn compare(before: &Tree, after: &Tree) -> Vec<String> {
     let mut changed = Vec::new();
     let mut unchanged = Vec::new();
 
-    for path in SmallSet::from_iter(before.keys().chain(after.keys())) {
+    for path in sorted_set(before.keys().chain(after.keys())) {
         let [old, new] = [before.get(path), after.get(path)];
         let heading = format!("changed: /{path} was {}, and is now {}", in_words(old), in_words(new));
         match (old, new) {
@@ -58,7 +58,7 @@ pub(crate) fn compare(before: &Tree, after: &Tree) -> Vec<String> {
 }
 
 fn by_path(tree: &Tree) -> SmallMap<String, Kind<'_>> {
-    SmallMap::from_iter(files::items(tree).into_iter().map(|item| (item.path, item.kind)))
+    sorted_map(files::items(tree).into_iter().map(|item| (item.path, item.kind)))
 }
 
 fn first_files(files: &[Vec<String>], noun: &str) -> Vec<String> {

@@ -5,8 +5,8 @@
 //! it.
 
 use seaworthy_scenario::Step;
-use sim_core::small_map::SmallMap;
 use sim_core::{Bandwidth, ClockChange, DiskQuality, Fault, FsyncMode, LinkQuality, ProcessId, VirtualTime};
+use std::collections::BTreeMap;
 
 /// What a lasting fault impairs. A link is its sender and its receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -144,12 +144,12 @@ struct Cause {
 #[derive(Clone, Debug, Default)]
 pub(super) struct NewImpairments {
     at: Option<VirtualTime>,
-    causes: SmallMap<Impairment, Vec<Cause>>,
+    causes: BTreeMap<Impairment, Vec<Cause>>,
 }
 
 impl NewImpairments {
     pub(super) fn add(&mut self, impairment: Impairment, path: String, before: Option<Quality>) {
-        self.causes.get_or_default(impairment).push(Cause { path, before });
+        self.causes.entry(impairment).or_default().push(Cause { path, before });
     }
 
     /// Removes all of them if time has passed.

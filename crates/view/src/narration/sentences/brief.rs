@@ -9,20 +9,20 @@ use crate::words::phrase::Phrase;
 use seaworthy_record::record::wording::{Fields, joined};
 use seaworthy_record::record::{Effect, Members, Note, Record, Role};
 use sim_core::record::MarkKind;
-use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, RecordKind, Stamp, VirtualTime, WriteId};
+use std::collections::BTreeMap;
 
 /// What brief sentences need from earlier records.
 pub(in crate::narration) struct Shortener {
     /// The configuration that the nodes began with.
     initial: Members,
     /// What each pending write holds.
-    writes: SmallMap<ProcessId, SmallMap<WriteId, Vec<String>>>,
+    writes: BTreeMap<(ProcessId, WriteId), Vec<String>>,
 }
 
 impl Shortener {
     pub(in crate::narration) fn new(nodes: u16) -> Self {
-        Self { initial: Members::voters(nodes), writes: SmallMap::new() }
+        Self { initial: Members::voters(nodes), writes: BTreeMap::new() }
     }
 
     /// Adds a record to the sentences, as [`describe`] does in full.
@@ -60,9 +60,8 @@ impl Shortener {
         note: &Note,
         sentences: &mut Vec<Sentence>,
     ) -> bool {
-        let mut holds = |write: &WriteId, what: String| {
-            self.writes.get_or_default(process).get_or_default(*write).push(what)
-        };
+        let mut holds =
+            |write: &WriteId, what: String| self.writes.entry((process, *write)).or_default().push(what);
 
         match note {
             Note::Persist { write, hard, log } => {
@@ -132,7 +131,7 @@ impl Shortener {
                 );
             }
             Record::WriteDurable { process, write } => {
-                let held = self.writes.get_or_default(*process).remove(write);
+                let held = self.writes.remove(&(*process, *write));
                 let what = match held {
                     Some(held) => format!("syncs {}", joined(&held)),
                     None if words.has_inferred_records => "completes a write".to_string(),
@@ -148,7 +147,7 @@ impl Shortener {
             | Record::Paused { process }
             | Record::Resumed { process } => {
                 if matches!(record, Record::Booted { .. }) {
-                    self.writes.remove(process);
+                    self.writes.retain(|(writer, _), _| writer != process);
                 }
 
                 // These steps say no more than their effects.

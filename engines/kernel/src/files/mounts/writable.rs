@@ -211,7 +211,7 @@ impl Current<'_> {
             let opened = self.open_on_disk(&copy.at, libc::O_RDONLY, 0)?;
             self.seek_on_disk(opened.at.base, position.cast_signed(), Some(Whence::Start))?;
             self.open_file(file).node = Node::Disk(opened);
-            *self.kernel.files.openings.get_or_default(copy.inode) += 1;
+            *self.kernel.files.openings.entry(copy.inode).or_default() += 1;
         }
         self.kernel.files.locks.move_to(old, Node::Disk(copy.clone()).identity());
         Ok(())

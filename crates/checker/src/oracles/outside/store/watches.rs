@@ -10,7 +10,6 @@ use crate::oracles::Check;
 use seaworthy_record::record::{Bytes, Pair, Stream, StreamEntry};
 use seaworthy_record::violation::{Facts, Sighting};
 use sim_core::order::{sort_by_key, sorted_set};
-use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +32,7 @@ pub(super) struct Event {
 }
 
 /// The changes that any watch has delivered, by revision.
-type Changes<'a> = SmallMap<u64, SmallMap<&'a Pair, Sighting>>;
+type Changes<'a> = BTreeMap<u64, BTreeMap<&'a Pair, Sighting>>;
 
 /// The states of the keys according to one watch.
 struct Replica<'a> {
@@ -108,7 +107,7 @@ impl Store {
         let mut copies: BTreeMap<&Pair, Vec<Sighting>> = BTreeMap::new();
         for feed in self.feeds.values() {
             for event in feed.events.iter().filter(|event| is_checked(&event.change.0)) {
-                let known = changes.get_or_default(event.position);
+                let known = changes.entry(event.position).or_default();
                 if known.contains_key(&event.change) {
                     continue;
                 }

@@ -88,7 +88,7 @@ pub(super) struct StreamState {
     written: BTreeMap<Content, usize>,
     /// Where each content was seen, once for each position.
     copies: BTreeMap<Content, Vec<Sighting>>,
-    known: SmallMap<u64, KnownEntry>,
+    known: BTreeMap<u64, KnownEntry>,
     highest: Option<Sighting>,
     /// All writes of a transaction, by each of them.
     transactions: BTreeMap<Content, Vec<Content>>,
@@ -111,7 +111,7 @@ impl StreamState {
             keys: BTreeSet::new(),
             written: BTreeMap::new(),
             copies: BTreeMap::new(),
-            known: SmallMap::new(),
+            known: BTreeMap::new(),
             highest: None,
             transactions: BTreeMap::new(),
             skips: SmallMap::new(),
