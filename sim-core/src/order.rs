@@ -12,19 +12,27 @@ pub fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
     sort_by(items, |one, other| key(one).cmp(&key(other)));
 }
 
+/// Does the same as [`sort_by_key`], but computes each key only once.
+pub fn sort_by_cached_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
+    let keys = Vec::from_iter(items.iter().map(key));
+    for (one, other) in swaps(keys.len(), &|one, other| keys[one].cmp(&keys[other])) {
+        items.swap(one, other);
+    }
+}
+
 /// Sorts in ascending order.
 pub fn sort<T: Ord>(items: &mut [T]) {
     sort_by(items, T::cmp);
 }
 
-/// Sorts by a comparison. Equal items keep their order.
-pub fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
+fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
     for (one, other) in swaps(items.len(), &|one, other| compare(&items[one], &items[other])) {
         items.swap(one, other);
     }
 }
 
-/// Keeps the entries whose values `keep` accepts. Each use of `BTreeMap::retain` adds its own code to remove.
+/// Keeps the entries whose values `keep` accepts. Unlike `BTreeMap::retain`, it is compiled once for each
+/// type of map. It rebuilds the tree, so use it only for small maps.
 pub fn retain_values<K: Ord, V>(map: &mut BTreeMap<K, V>, keep: &dyn Fn(&mut V) -> bool) {
     for (key, mut value) in core::mem::take(map) {
         if keep(&mut value) {
@@ -102,8 +110,11 @@ mod tests {
                 let mut ours: Vec<_> = (0..len).map(|index| (digits / 5_u32.pow(index) % 5, index)).collect();
                 let mut expected = ours.clone();
                 expected.sort_by_key(|(key, _)| *key);
+                let mut cached = ours.clone();
                 sort_by_key(&mut ours, |(key, _)| *key);
+                sort_by_cached_key(&mut cached, |(key, _)| *key);
                 assert_eq!(ours, expected);
+                assert_eq!(cached, expected);
             }
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! A file may have any number of keys in any order. They are sorted first, so that no insertion moves others.
 
-use crate::order::{sort, sort_by};
+use crate::order::{sorted_map, sorted_set};
 use crate::small_map::{SmallMap, SmallSet};
 use core::fmt;
 use core::marker::PhantomData;
@@ -24,36 +24,31 @@ impl<K: Ord + Serialize> Serialize for SmallSet<K> {
 /// Keeps the later of two entries with the same key.
 impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for SmallMap<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let mut entries: Vec<(K, V)> = deserializer.deserialize_map(EntriesVisitor(PhantomData))?;
-        sort_by(&mut entries, |(one, _), (other, _)| one.cmp(other));
-        Ok(Self::from_iter(entries))
+        deserializer.deserialize_map(MapVisitor::<K, V>(PhantomData))
     }
 }
 
 impl<'de, K: Ord + Deserialize<'de>> Deserialize<'de> for SmallSet<K> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let mut members = Vec::<K>::deserialize(deserializer)?;
-        sort(&mut members);
-        Ok(Self::from_iter(members))
+        Ok(sorted_set(Vec::<K>::deserialize(deserializer)?))
     }
 }
 
-/// Reads the entries of a map in the order of the file.
-struct EntriesVisitor<K, V>(PhantomData<(K, V)>);
+struct MapVisitor<K, V>(PhantomData<(K, V)>);
 
-impl<'de, K: Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for EntriesVisitor<K, V> {
-    type Value = Vec<(K, V)>;
+impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVisitor<K, V> {
+    type Value = SmallMap<K, V>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a map")
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let mut entries = Vec::new();
+        let mut entries: Vec<(K, V)> = Vec::new();
         while let Some(entry) = map.next_entry()? {
             entries.push(entry);
         }
-        Ok(entries)
+        Ok(sorted_map(entries))
     }
 }
 

@@ -5,7 +5,7 @@ use seaworthy_record::record::{Refusal, StepRefusal};
 use seaworthy_record::text::literal;
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
-use sim_core::order::sort_by_key;
+use sim_core::order::sort_by_cached_key;
 
 /// A step of a scenario that did not do what it says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -223,7 +223,7 @@ impl IdleStep {
 
     /// Sorts steps by their paths, and keeps only the first reason of each.
     pub fn sort_and_dedup(steps: &mut Vec<Self>) {
-        sort_by_key(steps, Self::position);
+        sort_by_cached_key(steps, Self::position);
         steps.dedup_by(|later, first| later.step == first.step);
     }
 

@@ -6,7 +6,7 @@ use core::cmp::Reverse;
 use seaworthy_record::record::{ProgramNote, Record, Stall, StallKind};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Violation;
-use sim_core::order::sort_by_key;
+use sim_core::order::{sort_by_cached_key, sort_by_key};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 
@@ -114,7 +114,7 @@ pub(crate) fn drag_lines(drags: &[Stalled], number: impl Fn(u64) -> u64) -> Vec<
     }
     let hit = |all: &[&Stalled]| all.iter().rev().find_map(|drag| Some((drag.crash()?, drag.node)));
     let mut sites = Vec::from_iter(sites);
-    sort_by_key(&mut sites, |(_, all)| Reverse((hit(all), all.len())));
+    sort_by_cached_key(&mut sites, |(_, all)| Reverse((hit(all), all.len())));
 
     let mut lines = Vec::from_iter(
         (!drags.is_empty()).then(|| "Drags, short stalls at every visit of a site:".to_string()),
