@@ -66,7 +66,7 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
         "implementation": capsule.scenario.implementation,
         "signature": capsule.signature,
         "size": capsule.size,
-        "story": value_of(&reproduction),
+        "story": reproduction,
     });
     if let Some(files) = path.and_then(stored_files) {
         about["stored_files"] = json!(files.to_string_lossy());
