@@ -1,5 +1,5 @@
 //! A map to replicate, with a choice of bugs, most of which need a cluster.
-#![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "one of the bugs reads the clock")]
+#![expect(clippy::disallowed_types, reason = "one of the bugs reads the clock")]
 
 use seaworthy::prelude::*;
 use serde::{Deserialize, Serialize};
