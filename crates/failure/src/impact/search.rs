@@ -85,7 +85,18 @@ impl<'a> Search<'a> {
         let rule = Some(capsule.violation.signature());
         let lead_up = LeadUp { rule, has_fault: false, has_equal_commands: false };
         let candidates = Candidates::new(capsule);
-        Self { capsule, candidates, lead_up, meter, budget, left: budget, reserve: 0, runs: 0, found: None, stop }
+        Self {
+            capsule,
+            candidates,
+            lead_up,
+            meter,
+            budget,
+            left: budget,
+            reserve: 0,
+            runs: 0,
+            found: None,
+            stop,
+        }
     }
 
     /// Returns the number of runs, and the capsule of the most convincing impact, which is not shrunk.
