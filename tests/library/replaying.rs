@@ -195,7 +195,7 @@ fn under_a_time_limit_the_line_comes_before_shrinking() {
             .unwrap();
 
         let printed = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
-        let (early, late) = printed.split_once("running 1 test").expect(&printed);
+        let (early, late) = printed.split_once("Test failed: ").expect(&printed);
         assert_has(early, &["found a failure, and shrinks it\nFAIL state_machine_safety", "\nexplain: "]);
         assert_eq!(line(early, "replay: "), line(late, "replay: "));
     }
