@@ -428,3 +428,10 @@ fn a_file_of_a_stranger_is_named_as_that_outside_a_repository_too() {
         assert!(printed(&below, "fuzz --runs 1", 2).contains("belongs to another user"));
     }
 }
+
+#[test]
+fn an_extreme_number_gets_the_error_of_its_key() {
+    let directory = project("extreme_number", "node = inf\n");
+    let output = program().args(["fuzz", "--runs", "1"]).current_dir(directory).output().unwrap();
+    assert!(text(&output.stderr).contains("expected `[node.NAME]`; this is a TOML float"), "{output:?}");
+}

@@ -38,6 +38,14 @@ pub trait Form: Sized {
         Err(mismatch(Self::EXPECTED, if number.is_f64() { "float" } else { "integer" }))
     }
 
+    /// Reads a number that no [`Number`] can hold, such as `inf`. `found` is its TOML type.
+    fn of_extreme_number(found: &str) -> Result<Self, String> {
+        if Self::of_number(1.into()).is_ok() {
+            return Err(format!("this number is out of range: expected {}", Self::EXPECTED));
+        }
+        Err(mismatch(Self::EXPECTED, found))
+    }
+
     /// Reads `true` or `false`.
     fn of_boolean(_is_on: bool) -> Result<Self, String> {
         Err(mismatch(Self::EXPECTED, "boolean"))
@@ -155,13 +163,7 @@ fn float(written: &DeFloat<'_>) -> Result<Option<Number>, String> {
 
 /// Reads a number, which is `None` if no [`Number`] can hold it. `found` is its TOML type.
 fn of_any_number<T: Form>(number: Option<Number>, found: &str) -> Result<T, String> {
-    match number {
-        Some(number) => T::of_number(number),
-        None if T::of_number(1.into()).is_ok() => {
-            Err(format!("this number is out of range: expected {}", T::EXPECTED))
-        }
-        None => Err(mismatch(T::EXPECTED, found)),
-    }
+    number.map_or_else(|| T::of_extreme_number(found), T::of_number)
 }
 
 /// Any value, for a key that is read elsewhere.
@@ -176,6 +178,10 @@ impl Form for Ignored {
     }
 
     fn of_number(_: Number) -> Result<Self, String> {
+        Ok(Self)
+    }
+
+    fn of_extreme_number(_: &str) -> Result<Self, String> {
         Ok(Self)
     }
 
