@@ -116,6 +116,17 @@ fn a_search_without_a_result_ends_with_its_budget() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_search_ends_early_if_no_drawn_run_breaks_the_rule() {
+    let mut failure = capsule_of(&example("commit_goes_back"));
+    let runs = |failure: &Capsule| impact::search(failure, 200_000).expect("the build has the bug").runs;
+    let with_bug = runs(&failure);
+    failure.scenario.mutation = None;
+    let hopeless = runs(&failure);
+    assert!(hopeless > 10 && hopeless < with_bug / 2, "{hopeless} and {with_bug} runs");
+}
+
+#[test]
 fn an_impact_after_a_wiped_disk_does_not_count() {
     // This run breaks the rule, and then loses a write with all disks. The budget allows no other run.
     let wiped = SOLE_VOTER.replace(

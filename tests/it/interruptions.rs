@@ -2,18 +2,17 @@
 //! ones, or say at once what is wrong. `SEAWORTHY_KILLS` is the number of kills (default 4),
 //! `SEAWORTHY_KILL_SEED` decides their moments.
 
-use crate::support::{interruptible_program, kill, printed, program, text};
+use crate::support::{interruptible_program, kill, program, text};
 use core::time::Duration;
 use serde_json::Value;
 use std::fs;
-use std::io::{self, BufRead, BufReader};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use test_host::{assert_omits, bulk, skipped};
 
 /// Creates an empty directory with a scenario that fails with some seeds: no leader is elected within 200 ms.
-fn directory(name: &str) -> PathBuf {
+pub(crate) fn directory(name: &str) -> PathBuf {
     let directory = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("interruptions").join(name);
     let _ = fs::remove_dir_all(&directory);
     fs::create_dir_all(&directory).expect("a directory can be made");
@@ -27,7 +26,7 @@ fn directory(name: &str) -> PathBuf {
 const SHORT: u64 = 3_000;
 
 /// Ends with a signal only.
-const ENDLESS: u64 = 1_000_000_000;
+pub(crate) const ENDLESS: u64 = 1_000_000_000;
 
 /// Returns a campaign with failures.
 fn campaign(directory: &Path, runs: u64) -> Command {
@@ -330,89 +329,4 @@ fn results_of_other_builds_are_kept_and_old_results_are_resumed() {
     let kept = directory.join("results.ndjson.0123456789abcdef");
     assert_eq!(fs::read_to_string(kept).expect("it was kept"), other);
     assert_eq!(fs::read_to_string(&results).expect("it is new").matches(build).count(), 1);
-}
-
-/// Starts a command, and sends a signal once it has printed a line with this beginning. Returns the lines up
-/// to that one and the lines after it, from both outputs, and the exit code.
-fn interrupt_at(
-    start: &str,
-    signal: &str,
-    directory: &Path,
-    arguments: &str,
-) -> (String, String, Option<i32>) {
-    let (reader, writer) = io::pipe().expect("a pipe can be made");
-    let mut child = interruptible_program()
-        .current_dir(directory)
-        .args(arguments.split(' '))
-        .stdout(writer.try_clone().expect("a pipe can be shared"))
-        .stderr(writer)
-        .spawn()
-        .expect("the program starts");
-
-    let mut reader = BufReader::new(reader);
-    let mut before = String::new();
-    while !before.lines().any(|line| line.starts_with(start)) {
-        assert!(reader.read_line(&mut before).expect("it is text") > 0, "no `{start}` in:\n{before}");
-    }
-    send(signal, &child);
-    let after = io::read_to_string(reader).expect("it is text");
-    (before, after, child.wait().expect("it ends").code())
-}
-
-#[cfg(feature = "mutations")]
-#[test]
-#[ignore = "slow"]
-fn a_signal_after_the_verdict_leaves_the_capsule_the_reports_and_exit_code_1() {
-    // The search for an impact of this bug finds none, so it is still going on at each signal.
-    let search = "fuzz --seed 1 --jobs 1 --mutation commit_goes_back --junit report.xml --html report.html";
-    let whole = printed(&directory("undisturbed"), search, 1);
-    assert!(whole.contains("\nimpact: none found"), "{whole}");
-
-    for (start, signal) in [("replay: ", "INT"), ("replay: ", "TERM"), ("minimal reproduction: ", "INT")] {
-        let directory = directory("after_verdict");
-        let (before, after, code) = interrupt_at(start, signal, &directory, search);
-        let output = format!("{before}{after}");
-        assert_eq!(code, Some(1), "{output}");
-        assert!(!output.contains("\nimpact: "), "{output}");
-
-        let verdict = Vec::from_iter(before.lines().skip_while(|line| !line.starts_with("FAIL ")).take(2));
-        assert!(after.ends_with(&format!("{}\n", verdict.join("\n"))), "{output}");
-        let (_, replay) = verdict[1].split_once(" replay ").expect("the replay line follows the verdict");
-        assert!(printed(&directory, &format!("replay {replay}"), 1).contains("reproduced"));
-
-        let capsule = output.lines().find_map(|line| line.strip_prefix("capsule: ")).expect("it is saved");
-        assert!(printed(&directory, &format!("replay {capsule}"), 1).contains("reproduced"));
-        assert!(directory.join(capsule).with_extension("html").is_file(), "{output}");
-        for report in ["report.xml", "report.html"] {
-            let report = fs::read_to_string(directory.join(report)).expect("it is written");
-            assert!(report.contains("commit_monotonic"), "{report}");
-        }
-    }
-}
-
-#[cfg(feature = "mutations")]
-#[test]
-#[ignore = "slow"]
-fn a_signal_during_a_shrink_leaves_the_json_report() {
-    let directory = directory("json_after_verdict");
-    let search = "fuzz --seed 1 --jobs 1 --mutation commit_goes_back --format json";
-    let (_, after, code) = interrupt_at("saved the whole run: ", "TERM", &directory, search);
-    assert_eq!(code, Some(1), "{after}");
-
-    let document = &after[after.find('{').expect("there is a document")..];
-    let document: Value = serde_json::from_str(document).expect("it is JSON");
-    assert_eq!(document["verdict"], "FAIL");
-    assert_eq!(document["runs"][0]["harm"], Value::Null);
-    let capsule = document["runs"][0]["capsule"]["file"].as_str().expect("it is saved");
-    assert!(printed(&directory, &format!("replay {capsule}"), 1).contains("reproduced"));
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_range_of_seeds_shows_its_first_failure_before_it_ends() {
-    let directory = directory("range");
-    let endless = format!("run scenario.json --seeds 0..{ENDLESS} --jobs 2");
-    let (before, ..) = interrupt_at("replay: ", "KILL", &directory, &endless);
-    assert!(before.starts_with("FAIL expectation"), "{before}");
-    assert!(printed(&directory, "run scenario.json --seeds 0..100 --jobs 1", 1).starts_with(&before));
 }

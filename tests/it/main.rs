@@ -2,6 +2,8 @@
 
 mod absences;
 mod accepted_findings;
+#[cfg(unix)]
+mod after_the_verdict;
 mod always_idle;
 mod baselines;
 mod bookmarks;

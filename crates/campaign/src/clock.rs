@@ -53,7 +53,7 @@ impl StopFlag {
     }
 
     /// Does the same for every server.
-    pub(crate) fn watch_all(&self) -> Watching {
+    pub fn watch_all(&self) -> Watching {
         let stop = self.clone();
         Watcher::abandon_when(move || stop.is_set())
     }

@@ -17,7 +17,10 @@ impl Unavailable {
     /// The whole message of an abandoned run. It also passes through the facts of a run without a verdict.
     const ABANDONED: &str = "the run was abandoned";
 
-    pub(crate) fn abandoned(name: &str) -> Self {
+    /// Returns the error of work that the user has ended.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn abandoned(name: &str) -> Self {
         Self { name: name.into(), message: Self::ABANDONED.into() }
     }
 

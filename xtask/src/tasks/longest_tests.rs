@@ -32,7 +32,7 @@ const PARTS: &[Part] = &[
         paths: "crates/campaign/ crates/cli/ crates/failure/ crates/fuzz/ engines/ src/ tests/it/servers/",
     },
     Part {
-        modules: "campaigns capsules explaining impact interruptions shrinking",
+        modules: "after_the_verdict campaigns capsules explaining impact interruptions shrinking",
         paths: "crates/campaign/ crates/cli/ crates/failure/ crates/fuzz/ crates/view/",
     },
     Part {

@@ -1,5 +1,6 @@
 //! Searches near the run of a capsule on several threads.
 
+use crate::StopFlag;
 use crate::parallel::{Flow, in_order};
 use seaworthy_failure::capsule::{Capsule, NearbySearch};
 use seaworthy_runner::Unavailable;
@@ -8,11 +9,12 @@ use seaworthy_runner::Unavailable;
 ///
 /// # Errors
 ///
-/// When the scenario names a node or an injected bug that this build does not have.
+/// When the scenario names a node or an injected bug that this build does not have, or when `stop` is set.
 pub fn search_nearby_in_parallel(
     capsule: &Capsule,
     runs: u64,
     threads: usize,
+    stop: &StopFlag,
     mut on_progress: impl FnMut(u64),
 ) -> Result<NearbySearch, Unavailable> {
     let mut search = NearbySearch::default();
@@ -20,6 +22,7 @@ pub fn search_nearby_in_parallel(
     let run = |number| Some(capsule.try_nearby(number));
     in_order(runs, threads, run, |_, result| {
         match result {
+            _ if stop.is_set() => failure = Some(Unavailable::abandoned(&capsule.scenario.name)),
             Ok((run, other)) => search.add(run, other),
             Err(error) => failure = Some(error),
         }

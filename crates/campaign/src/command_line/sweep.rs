@@ -4,7 +4,7 @@ use crate::failure::{confirmed_run, finding_of};
 use crate::parallel::{Flow, in_order};
 use crate::results::FailedRun;
 use crate::start::StartCheck;
-use crate::{Accepted, AcceptedRuns, IdleFinding, NewFailure, OnFailure};
+use crate::{Accepted, AcceptedRuns, IdleFinding, NewFailure, OnFailure, StopFlag};
 use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_failure::fingerprint::Fingerprint;
@@ -34,6 +34,8 @@ pub struct RunsWithoutVerdict {
 pub struct Sweep<'a> {
     /// The scenario and its options.
     pub subject: &'a Subject,
+    /// Ends [`run`](Self::run) early.
+    pub stop: StopFlag,
 
     /// The first failed runs.
     pub failures: Vec<Outcome>,
@@ -72,6 +74,7 @@ impl<'a> Sweep<'a> {
     pub fn new(subject: &'a Subject, accepted: &'a Accepted) -> Self {
         Self {
             subject,
+            stop: StopFlag::default(),
             failures: Vec::new(),
             warnings: WarningSum::default(),
             step_effects: StepEffects::default(),
@@ -233,6 +236,9 @@ impl<'a> Sweep<'a> {
         let start = StartCheck::of_scenario(&subject.scenario);
         let mut result = Ok(());
         in_order((seeds.end - first).div_ceil(size), jobs, work, |_, runs| {
+            if self.stop.is_set() {
+                return Flow::Stop;
+            }
             result = runs.map(|runs| {
                 for (outcome, finding) in runs {
                     self.count(outcome, finding, &mut observe);

@@ -35,15 +35,14 @@ fn check_all(
     let nodes = Nodes::for_any_file(&args.node, context, output)?;
     let mut check = SuiteCheck::new(&nodes, &args.nearby, args.format == Format::Text);
     let mut rows = Vec::new();
-    for path in &paths {
-        if interrupt::is_requested() {
-            break;
-        }
-        // Only a shrink can end early, so a signal must not wait for the other runs.
-        interrupt::stop_listening();
-
+    let mut watching = None;
+    for path in paths.iter().take_while(|_| !interrupt::is_requested()) {
         let watch = Watch::start();
-        let result = check.check(path, output);
+        let Some(result) = check.check(path, output) else { break };
+        if check.has_failed() {
+            watching.get_or_insert_with(|| interrupt::listen().watch_all());
+        }
+
         suite::add_to_junit(junit, path, &result, watch.elapsed());
         match args.format {
             Format::Text => suite::print_row(path, &result, output)?,
@@ -53,7 +52,7 @@ fn check_all(
 
     let (mut conclusion, counts) = check.conclude();
     if counts.all < paths.len() {
-        conclusion.reason = Some(format!("interrupted after {} of {} capsules", counts.all, paths.len()));
+        conclusion.interrupt(counts.all, paths.len(), "capsules");
     }
     match args.format {
         Format::Json => context.print_json(suite::document(&conclusion, counts, &rows), output)?,

@@ -12,6 +12,7 @@ mod warning;
 pub(crate) use warning::{Warning, ranges};
 
 use crate::Exit;
+use core::fmt::Display;
 
 /// The result of a whole command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,6 +86,15 @@ impl Conclusion {
     /// Returns the conclusion of a command that has done all of its work.
     pub(crate) const fn new(verdict: Verdict, warnings: Vec<Warning>) -> Self {
         Self { verdict, exit: verdict.exit(), reason: None, warnings }
+    }
+
+    /// Notes that a signal has ended the command after `done` of `all` things, such as seeds.
+    pub(crate) fn interrupt(&mut self, done: impl Display, all: impl Display, things: &str) {
+        self.reason = Some(format!("interrupted after {done} of {all} {things}"));
+        if self.has_passed() {
+            self.verdict = Verdict::Interrupted;
+            self.exit = self.verdict.exit();
+        }
     }
 
     /// Takes the pass from a search of this many runs, if a warning shows that it has tested too little.

@@ -6,6 +6,7 @@ use crate::args::NearbyOptions;
 use crate::failures::nearby;
 use crate::input::files;
 use crate::nodes::Nodes;
+use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Answer, Capsule, Regression, Standing};
@@ -68,9 +69,27 @@ impl<'a> SuiteCheck<'a> {
         }
     }
 
-    /// Checks and counts the next capsule. Its error does not stop the others.
-    pub(crate) fn check(&mut self, path: &Path, output: &mut Output) -> Result<CheckedCapsule, Failure> {
+    /// Checks and counts the next capsule. Its error does not stop the others. Returns `None` if a signal has
+    /// ended the check.
+    pub(crate) fn check(
+        &mut self,
+        path: &Path,
+        output: &mut Output,
+    ) -> Option<Result<CheckedCapsule, Failure>> {
         let result = self.regress(path, output);
+        if result.is_err() && interrupt::is_requested() {
+            return None;
+        }
+        self.count(path, &result);
+        Some(result)
+    }
+
+    /// Returns whether a capsule has not passed.
+    pub(crate) const fn has_failed(&self) -> bool {
+        self.counts.failed > 0
+    }
+
+    fn count(&mut self, path: &Path, result: &Result<CheckedCapsule, Failure>) {
         let exit =
             result.as_ref().map_or_else(|error| error.exit, |it| Exit::of_replay(it.regression.standing));
         self.exits.push(exit);
@@ -78,14 +97,13 @@ impl<'a> SuiteCheck<'a> {
         self.counts.failed += usize::from(exit != Exit::Clean);
         self.counts.broken += usize::from(result.is_err());
 
-        let checked = result?;
+        let Ok(checked) = result else { return };
         self.counts.undecided += usize::from(checked.regression.standing == Standing::Undecided);
         self.counts.without_verdict += usize::from(checked.regression.standing == Standing::NoVerdict);
         self.of_other_versions += usize::from(checked.capsule.version_note().is_some());
         if let Some(warnings) = &checked.warnings {
             self.overview.add(&shown(path), warnings);
         }
-        Ok(checked)
     }
 
     fn regress(&mut self, path: &Path, output: &mut Output) -> Result<CheckedCapsule, Failure> {

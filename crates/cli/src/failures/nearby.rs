@@ -134,7 +134,8 @@ pub(crate) fn search_in_parallel(
 
     let progress = Progress::of_search(Some(runs), output);
     let line = progress.line();
-    search_nearby_in_parallel(capsule, runs, options.jobs.count(), |runs| line.at(runs, None, 0))
+    let stop = &interrupt::stop_flag();
+    search_nearby_in_parallel(capsule, runs, options.jobs.count(), stop, |runs| line.at(runs, None, 0))
 }
 
 /// Returns the lines that explain and debug the failure that the `replay` of a capsule has found.

@@ -1,11 +1,12 @@
-//! Signals: the first one ends a campaign or a shrink cleanly, the second one ends the program at once.
+//! Signals: once a command has results to keep, the first one ends it cleanly. The second one ends the
+//! program at once.
 
 use crate::Exit;
 use seaworthy_campaign::StopFlag;
 use signal_hook::consts::signal;
 use signal_hook::flag;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 /// Ctrl-C, `kill`, and the end of the terminal or the connection.
 #[cfg(unix)]
@@ -13,47 +14,47 @@ const SIGNALS: [i32; 3] = [signal::SIGINT, signal::SIGTERM, signal::SIGHUP];
 #[cfg(not(unix))]
 const SIGNALS: [i32; 2] = [signal::SIGINT, signal::SIGTERM];
 
-/// The flags that a signal sets. A handler cannot be removed, so they are registered only once.
-struct Flags {
-    stop: StopFlag,
-    /// Whether the next signal ends the program.
-    is_fatal: Arc<AtomicBool>,
-}
+/// The flag that a signal sets.
+static STOP: LazyLock<StopFlag> = LazyLock::new(StopFlag::default);
 
-static FLAGS: OnceLock<Flags> = OnceLock::new();
+/// Whether the next signal ends the program. A handler cannot be removed, so it is registered only once.
+static IS_FATAL: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
 /// Registers the handlers. If the system refuses, signals kill the program as usual.
-fn register() -> Flags {
-    let stop = StopFlag::default();
+fn register() -> Arc<AtomicBool> {
     let is_fatal = Arc::new(AtomicBool::new(false));
-    seaworthy_process::stop_waiting_when(Arc::clone(&stop.0));
+    seaworthy_process::stop_waiting_when(Arc::clone(&STOP.0));
     for number in SIGNALS.into_iter().filter(|number| !is_ignored(*number)) {
         let code = Exit::Interrupted as i32;
         // The order matters: the first signal must find the flag unset.
         let _ = flag::register_conditional_shutdown(number, code, Arc::clone(&is_fatal))
             .and_then(|_| flag::register(number, Arc::clone(&is_fatal)))
-            .and_then(|_| flag::register(number, Arc::clone(&stop.0)));
+            .and_then(|_| flag::register(number, Arc::clone(&STOP.0)));
     }
-    Flags { stop, is_fatal }
+    is_fatal
 }
 
 /// Starts to handle signals, also after [`stop_listening`].
 pub(crate) fn listen() -> StopFlag {
-    let flags = FLAGS.get_or_init(register);
-    flags.is_fatal.store(flags.stop.is_set(), Ordering::SeqCst);
-    flags.stop.clone()
+    IS_FATAL.get_or_init(register).store(is_requested(), Ordering::SeqCst);
+    stop_flag()
 }
 
 /// Lets the next signal end the program, once no partial result is left to keep.
 pub(crate) fn stop_listening() {
-    if let Some(flags) = FLAGS.get() {
-        flags.is_fatal.store(true, Ordering::SeqCst);
+    if let Some(is_fatal) = IS_FATAL.get() {
+        is_fatal.store(true, Ordering::SeqCst);
     }
+}
+
+/// Returns the flag that a signal sets after [`listen`].
+pub(crate) fn stop_flag() -> StopFlag {
+    STOP.clone()
 }
 
 /// Returns whether a signal has asked the program to stop.
 pub(crate) fn is_requested() -> bool {
-    FLAGS.get().is_some_and(|flags| flags.stop.is_set())
+    STOP.is_set()
 }
 
 /// Lets a write beyond `ulimit -f` fail with an error, instead of killing the program.

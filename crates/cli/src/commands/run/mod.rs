@@ -14,6 +14,7 @@ use crate::input::subject::{self, seed_in};
 use crate::nodes::Nodes;
 use crate::reports::junit::{self, Package, Properties};
 use crate::reports::warnings::print_reason;
+use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use core::time::Duration;
@@ -58,7 +59,9 @@ fn run_files(
 
     let mut totals = Totals::default();
     let mut sole = None;
-    for (subject, reason) in &subjects {
+    let mut done = 0;
+    let _watching = interrupt::stop_flag().watch_all();
+    for (subject, reason) in subjects.iter().take_while(|_| !interrupt::is_requested()) {
         let scenario = &subject.scenario;
         let file = subject.replay.scenario.as_deref();
         // A capsule or a seed is there to show its failure.
@@ -75,18 +78,28 @@ fn run_files(
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
             }
+            done += 1;
             continue;
         }
 
         let _replay = file.is_some().then(|| replay_by_seed(subject.replay.clone()));
         let job = ScenarioJob { args, subject, is_list, context };
-        let conclusion = job.run(&accepted, &mut totals, junit, output)?;
+        let conclusion = match job.run(&accepted, &mut totals, junit, output) {
+            Ok(Some(conclusion)) => conclusion,
+            Err(error) if !(is_list && interrupt::is_requested()) => return Err(error),
+            _ => break,
+        };
+        // A scenario has a reason only if it lacks some seeds.
+        done += usize::from(conclusion.reason.is_none());
         sole = (!is_list).then_some(conclusion);
     }
 
     // A single scenario has printed its own conclusion.
     let is_printed = sole.is_some();
-    let conclusion = sole.unwrap_or_else(|| totals.list.conclude(context.loss_warning()));
+    let mut conclusion = sole.unwrap_or_else(|| totals.list.conclude(context.loss_warning()));
+    if is_list && done < subjects.len() {
+        conclusion.interrupt(done, subjects.len(), "scenarios");
+    }
     match args.format {
         Format::Json => context.print_json(totals.document(&conclusion), output)?,
         Format::Text if is_printed => {}

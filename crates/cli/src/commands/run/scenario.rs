@@ -2,7 +2,6 @@
 
 use super::sweep;
 use super::totals::Totals;
-use crate::Failure;
 use crate::args::{Format, Run, View};
 use crate::conclusion::{Conclusion, Warning, scenarios};
 use crate::context::Context;
@@ -10,7 +9,10 @@ use crate::failures::{idle, seeds};
 use crate::reports::junit::{self, Properties};
 use crate::reports::play::{Play, announce, line_for_verdict, next_command, verdict_with_tools};
 use crate::reports::warnings;
+use crate::terminal::interrupt;
 use crate::terminal::output::{Output, print_result};
+use crate::{Exit, Failure};
+use core::ops::Range;
 use seaworthy_campaign::{Accepted, IdleFinding, Sweep, Watch};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
@@ -51,44 +53,31 @@ impl Observed<'_> {
 }
 
 impl ScenarioJob<'_> {
-    /// Runs and prints the scenario, and adds it to the totals and to the JUnit report.
+    /// Runs and prints the scenario, and adds it to the totals and to the JUnit report. From its first failure
+    /// on, a signal only ends the remaining work. Returns `None` if a signal has left it without a result.
     pub(super) fn run(
         &self,
         accepted: &Accepted,
         totals: &mut Totals,
         junit: &mut junit::Report,
         output: &mut Output,
-    ) -> Result<Conclusion, Failure> {
+    ) -> Result<Option<Conclusion>, Failure> {
         let Self { args, subject, .. } = *self;
         let scenario = &subject.scenario;
         let watch = Watch::start();
-        let mut sweep = Sweep::new(subject, accepted);
+        let mut sweep = Sweep { stop: interrupt::stop_flag(), ..Sweep::new(subject, accepted) };
         let properties = args.junit.is_some().then(|| Properties::new(Some(scenario)));
         let mut observed = Observed { properties, activity: Activity::default() };
 
         let conclusion = if let Some(range) = &args.seeds {
-            announce(scenario, &format!("seeds {}..{}", range.0.start, range.0.end), output);
-            let is_printed = args.format == Format::Text && !self.is_brief(output);
-            let mut failures = sweep::PrintedFailures::default();
-            let mut printed = Ok(());
-            let observe = |outcome: &Outcome, output: &mut Output| {
-                observed.add(outcome, subject);
-                if is_printed && printed.is_ok() && outcome.verdict.is_failure() {
-                    printed = failures.add(subject, outcome, &[], output);
-                }
-            };
-            seeds::run(&mut sweep, range.0.clone(), args.jobs.count(), observe, output)?;
-            printed?;
-            self.check_idle_steps(&mut sweep, &mut observed, output)?;
-            let conclusion = self.conclude(&sweep, &observed);
-            totals.documents.extend(sweep::json(&sweep, &conclusion, &range.0));
-            if is_printed {
-                sweep::print(&sweep, failures, &conclusion, !self.is_list, output)?;
-            }
-            conclusion
+            self.run_seeds(range.0.clone(), &mut sweep, &mut observed, totals, output)?
         } else {
-            self.run_one_seed(&mut sweep, &mut observed, totals, output)?
+            Some(self.run_one_seed(&mut sweep, &mut observed, totals, output)?)
         };
+        let Some(conclusion) = conclusion else { return Ok(None) };
+        if conclusion.exit == Exit::Violation {
+            interrupt::listen();
+        }
 
         if args.format == Format::Text && self.is_brief(output) {
             print_row(&sweep, output)?;
@@ -107,7 +96,7 @@ impl ScenarioJob<'_> {
             let suite = junit.add_properties(name, file, properties, &conclusion.warnings, watch.elapsed());
             suite.add_property("implementation", report::node(scenario));
         }
-        Ok(conclusion)
+        Ok(Some(conclusion))
     }
 
     fn view(&self) -> View {
@@ -133,6 +122,51 @@ impl ScenarioJob<'_> {
         // The lost processes of a list belong to the whole list.
         let lost = if self.is_list { None } else { self.context.loss_warning() };
         scenarios::of_scenario(sweep, &observed.activity, lost)
+    }
+
+    fn run_seeds(
+        &self,
+        seeds: Range<u64>,
+        sweep: &mut Sweep<'_>,
+        observed: &mut Observed<'_>,
+        totals: &mut Totals,
+        output: &mut Output,
+    ) -> Result<Option<Conclusion>, Failure> {
+        let Self { args, subject, .. } = *self;
+        announce(&subject.scenario, &format!("seeds {}..{}", seeds.start, seeds.end), output);
+        let is_printed = args.format == Format::Text && !self.is_brief(output);
+        let mut failures = sweep::PrintedFailures::default();
+        let mut printed = Ok(());
+        let observe = |outcome: &Outcome, output: &mut Output| {
+            observed.add(outcome, subject);
+            if outcome.verdict.is_failure() {
+                interrupt::listen();
+                if is_printed && printed.is_ok() {
+                    printed = failures.add(subject, outcome, &[], output);
+                }
+            }
+        };
+        seeds::run(sweep, seeds.clone(), args.jobs.count(), observe, output)?;
+        printed?;
+
+        let mut done = seeds.clone();
+        if !interrupt::is_requested() {
+            self.check_idle_steps(sweep, observed, output)?;
+        } else if sweep.failed() > 0 {
+            done.end = done.start + sweep.runs();
+        } else {
+            return Ok(None);
+        }
+
+        let mut conclusion = self.conclude(sweep, observed);
+        if done != seeds {
+            conclusion.interrupt(sweep.runs(), seeds.end - seeds.start, "seeds");
+        }
+        totals.documents.extend(sweep::json(sweep, &conclusion, &done));
+        if is_printed {
+            sweep::print(sweep, failures, &conclusion, !self.is_list, output)?;
+        }
+        Ok(Some(conclusion))
     }
 
     fn run_one_seed(

@@ -1,0 +1,148 @@
+//! A command prints its first failure at once. A signal after that leaves the reports and exit code 1.
+
+use crate::interruptions::{ENDLESS, directory};
+use crate::support::{interruptible_program, kill, printed};
+use serde_json::Value;
+use std::fs;
+use std::io::{self, BufRead, BufReader};
+use std::path::Path;
+
+/// Starts a command, and sends a signal once it has printed a line with this beginning. Returns the lines up
+/// to that one and the lines after it, from both outputs, and the exit code.
+fn interrupt_at(
+    start: &str,
+    signal: &str,
+    directory: &Path,
+    arguments: &str,
+) -> (String, String, Option<i32>) {
+    let (reader, writer) = io::pipe().expect("a pipe can be made");
+    let mut child = interruptible_program()
+        .current_dir(directory)
+        .args(arguments.split(' '))
+        .stdout(writer.try_clone().expect("a pipe can be shared"))
+        .stderr(writer)
+        .spawn()
+        .expect("the program starts");
+
+    let mut reader = BufReader::new(reader);
+    let mut before = String::new();
+    while !before.lines().any(|line| line.starts_with(start)) {
+        assert!(reader.read_line(&mut before).expect("it is text") > 0, "no `{start}` in:\n{before}");
+    }
+    assert!(kill(signal, child.id()));
+    let after = io::read_to_string(reader).expect("it is text");
+    (before, after, child.wait().expect("it ends").code())
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+#[ignore = "slow"]
+fn a_signal_after_the_verdict_leaves_the_capsule_the_reports_and_exit_code_1() {
+    // The search for an impact of this bug finds none, so it is still going on at each signal.
+    let search = "fuzz --seed 1 --jobs 1 --mutation commit_goes_back --junit report.xml --html report.html";
+    let whole = printed(&directory("undisturbed"), search, 1);
+    assert!(whole.contains("\nimpact: none found"), "{whole}");
+
+    for (start, signal) in [("replay: ", "INT"), ("replay: ", "TERM"), ("minimal reproduction: ", "INT")] {
+        let directory = directory("after_verdict");
+        let (before, after, code) = interrupt_at(start, signal, &directory, search);
+        let output = format!("{before}{after}");
+        assert_eq!(code, Some(1), "{output}");
+        assert!(!output.contains("\nimpact: "), "{output}");
+
+        let verdict = Vec::from_iter(before.lines().skip_while(|line| !line.starts_with("FAIL ")).take(2));
+        assert!(after.ends_with(&format!("{}\n", verdict.join("\n"))), "{output}");
+        let (_, replay) = verdict[1].split_once(" replay ").expect("the replay line follows the verdict");
+        assert!(printed(&directory, &format!("replay {replay}"), 1).contains("reproduced"));
+
+        let capsule = output.lines().find_map(|line| line.strip_prefix("capsule: ")).expect("it is saved");
+        assert!(printed(&directory, &format!("replay {capsule}"), 1).contains("reproduced"));
+        assert!(directory.join(capsule).with_extension("html").is_file(), "{output}");
+        for report in ["report.xml", "report.html"] {
+            let report = fs::read_to_string(directory.join(report)).expect("it is written");
+            assert!(report.contains("commit_monotonic"), "{report}");
+        }
+    }
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+#[ignore = "slow"]
+fn a_signal_during_a_shrink_leaves_the_json_report() {
+    let directory = directory("json_after_verdict");
+    let search = "fuzz --seed 1 --jobs 1 --mutation commit_goes_back --format json";
+    let (_, after, code) = interrupt_at("saved the whole run: ", "TERM", &directory, search);
+    assert_eq!(code, Some(1), "{after}");
+
+    let document = &after[after.find('{').expect("there is a document")..];
+    let document: Value = serde_json::from_str(document).expect("it is JSON");
+    assert_eq!(document["verdict"], "FAIL");
+    assert_eq!(document["runs"][0]["harm"], Value::Null);
+    let capsule = document["runs"][0]["capsule"]["file"].as_str().expect("it is saved");
+    assert!(printed(&directory, &format!("replay {capsule}"), 1).contains("reproduced"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_range_of_seeds_shows_its_first_failure_at_once_and_reports_it_after_a_signal() {
+    let directory = directory("range");
+    let endless = format!("run scenario.json --seeds 0..{ENDLESS} --jobs 2 --junit report.xml");
+    let (before, after, code) = interrupt_at("replay: ", "INT", &directory, &endless);
+    assert!(before.starts_with("FAIL expectation"), "{before}");
+    assert!(printed(&directory, "run scenario.json --seeds 0..100 --jobs 1", 1).starts_with(&before));
+
+    assert_eq!(code, Some(1), "{after}");
+    let (_, rest) = after.split_once("interrupted after ").expect("it says why it has ended");
+    let (done, all) = rest.split_once(" of ").expect("it counts the seeds");
+    assert_eq!(all, format!("{ENDLESS} seeds\n"));
+    let whole = printed(&directory, &format!("run scenario.json --seeds 0..{done}"), 1);
+    assert!(format!("{before}{after}").starts_with(&whole), "{whole}\n{before}{after}");
+
+    let report = fs::read_to_string(directory.join("report.xml")).expect("it is written");
+    assert!(report.contains("<failure") && report.contains("interrupted after"), "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_signal_after_a_failed_scenario_leaves_out_the_unfinished_ones() {
+    let directory = directory("list");
+    // Each of its runs takes a thousand times as long as one of the first scenario.
+    let long = r#"{ "name": "long", "nodes": 5, "steps": [{ "sleep": "600s" }] }"#;
+    fs::write(directory.join("the_long_one.json"), long).expect("it can be written");
+
+    let list = "run scenario.json the_long_one.json --seeds 0..2000 --jobs 1 --junit report.xml";
+    let (_, after, code) = interrupt_at("FAIL ", "TERM", &directory, list);
+    assert_eq!(code, Some(1), "{after}");
+    assert!(after.contains("\nreplay: ") && after.contains("interrupted after 1 of 2 scenarios"), "{after}");
+
+    let report = fs::read_to_string(directory.join("report.xml")).expect("it is written");
+    assert!(report.contains("<failure") && !report.contains("the_long_one.json"), "{report}");
+}
+
+#[cfg(feature = "mutations")]
+#[test]
+#[ignore = "slow"]
+fn a_signal_after_a_failed_capsule_ends_the_search_near_the_next_one() {
+    let directory = directory("suite");
+    printed(&directory, "fuzz --seed 1 --mutation vote_not_persisted --no-shrink", 1);
+    let mut files = fs::read_dir(directory.join(".seaworthy")).expect("it is there").flatten();
+    let path =
+        files.find(|file| file.path().extension() == Some("json".as_ref())).expect("it is saved").path();
+    let mut capsule: Value =
+        serde_json::from_slice(&fs::read(path).expect("it is saved")).expect("it is JSON");
+
+    // The injected bug of the first capsule no longer shows, and the second one needs nearby runs.
+    capsule["scenario"]["mutation"] = "snapshot_never_done".into();
+    fs::write(directory.join("a.json"), capsule.to_string()).expect("it can be written");
+    capsule["scenario"].as_object_mut().expect("it is an object").remove("mutation");
+    capsule["sim_version"] = 1.into();
+    fs::write(directory.join("b.json"), capsule.to_string()).expect("it can be written");
+
+    let suite = format!("regress a.json b.json --nearby {ENDLESS} --junit report.xml");
+    let (_, after, code) = interrupt_at("FAIL ", "INT", &directory, &suite);
+    assert_eq!(code, Some(5), "the first capsule is not reproduced: {after}");
+    assert!(after.contains("interrupted after 1 of 2 capsules"), "{after}");
+
+    let report = fs::read_to_string(directory.join("report.xml")).expect("it is written");
+    assert!(report.contains("a.json") && !report.contains("b.json"), "{report}");
+}
