@@ -247,7 +247,7 @@ pub(crate) fn some(file: &mut Scenario, draws: &mut RandomStream) {
 fn apply_if_valid(file: &mut Scenario, simplify: impl Fn(&mut Scenario)) {
     let mut simpler = file.clone();
     simplify(&mut simpler);
-    if is_valid(&simpler) {
+    if simpler != *file && is_valid(&simpler) {
         *file = simpler;
     }
 }
