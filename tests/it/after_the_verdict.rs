@@ -1,11 +1,13 @@
 //! A command prints its first failure at once. A signal after that leaves the reports and exit code 1.
 
-use crate::interruptions::{ENDLESS, directory};
+use crate::interruptions::{ENDLESS, directory, sleep};
 use crate::support::{interruptible_program, kill, printed};
+use core::time::Duration;
 use serde_json::Value;
 use std::fs;
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
+use std::process::{Child, Command, Stdio};
 
 /// Starts a command, and sends a signal once it has printed a line with this beginning. Returns the lines up
 /// to that one and the lines after it, from both outputs, and the exit code.
@@ -111,9 +113,9 @@ fn a_signal_after_a_failed_scenario_leaves_out_the_unfinished_ones() {
     fs::write(directory.join("the_long_one.json"), long).expect("it can be written");
 
     let list = "run scenario.json the_long_one.json --seeds 0..2000 --jobs 1 --junit report.xml";
-    let (_, after, code) = interrupt_at("FAIL ", "TERM", &directory, list);
+    let (_, after, code) = interrupt_at("FAIL sometimes_fails", "TERM", &directory, list);
     assert_eq!(code, Some(1), "{after}");
-    assert!(after.contains("\nreplay: ") && after.contains("interrupted after 1 of 2 scenarios"), "{after}");
+    assert!(after.contains("\nreplay: ") && after.contains("interrupted in scenario "), "{after}");
 
     let report = fs::read_to_string(directory.join("report.xml")).expect("it is written");
     assert!(report.contains("<failure") && !report.contains("the_long_one.json"), "{report}");
@@ -145,4 +147,56 @@ fn a_signal_after_a_failed_capsule_ends_the_search_near_the_next_one() {
 
     let report = fs::read_to_string(directory.join("report.xml")).expect("it is written");
     assert!(report.contains("a.json") && !report.contains("b.json"), "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_list_and_json_announce_their_first_failure() {
+    let directory = directory("announced");
+    fs::write(directory.join("passes.json"), r#"{ "name": "passes", "nodes": 3 }"#)
+        .expect("it can be written");
+    for rest in ["passes.json", "--format json"] {
+        let endless = format!("run scenario.json {rest} --seeds 0..{ENDLESS} --jobs 1");
+        let (before, after, code) = interrupt_at("replay: ", "INT", &directory, &endless);
+        assert!(before.starts_with("FAIL expectation"), "{before}");
+        assert!(code == Some(1) && after.contains("interrupted "), "{after}");
+    }
+}
+
+/// Starts a list whose second scenario takes minutes, and waits for the failure of the first.
+fn stuck_after_a_failure(name: &str) -> Child {
+    let directory = directory(name);
+    let fails = r#"{ "name": "fails", "nodes": 3, "steps": [{ "until": { "that": "single_leader", "within": "1ms" } }] }"#;
+    let long = r#"{ "name": "long", "nodes": 9, "steps": [{ "sleep": "100000s" }] }"#;
+    fs::write(directory.join("a.json"), fails).expect("it can be written");
+    fs::write(directory.join("b.json"), long).expect("it can be written");
+
+    let mut command = interruptible_program();
+    command
+        .current_dir(directory)
+        .args(["run", "a.json", "b.json"])
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
+    let mut child = command.spawn().expect("the program starts");
+    let mut reader = BufReader::new(child.stdout.as_mut().expect("it is piped"));
+    reader.read_line(&mut String::new()).expect("it prints a row");
+    child
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_a_later_signal_ends_the_program_at_once() {
+    let mut child = stuck_after_a_failure("two_signals");
+    sleep(Duration::from_millis(500));
+    // This is what `timeout` does.
+    let twice = format!("kill -TERM {0}; kill -INT {0}", child.id());
+    assert!(Command::new("sh").args(["-c", &twice]).status().expect("there is a shell").success());
+    sleep(Duration::from_millis(500));
+    assert_eq!(child.try_wait().expect("it is our child"), None);
+
+    while child.try_wait().expect("it is our child").is_none() {
+        kill("INT", child.id());
+        sleep(Duration::from_millis(100));
+    }
+    assert_eq!(child.wait().expect("it has ended").code(), Some(130));
 }

@@ -61,7 +61,7 @@ fn start(mut command: Command) -> Child {
 }
 
 #[expect(clippy::disallowed_methods, reason = "another process needs time")]
-fn sleep(time: Duration) {
+pub(crate) fn sleep(time: Duration) {
     std::thread::sleep(time);
 }
 

@@ -7,11 +7,11 @@ use crate::failures::shrinking::shrink_with_spinner;
 use crate::input::files;
 use crate::input::subject::{compare_with_capsule, no_violation, seed_in};
 use crate::reports::impact::broken_rule;
+use crate::reports::play::announce_failure;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
 use seaworthy_failure::determinism::needs_replay;
-use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::point_of_no_return::{
     PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
 };
@@ -259,9 +259,7 @@ fn shrunk(
         return Ok(None);
     };
     if outcome.verdict.is_failure() && !needs_replay(scenario, &outcome) {
-        let verdict = report::verdict_lines(scenario, &outcome).swap_remove(0);
-        let replay = subject.replay.line(*seed, &output.digest(&Fingerprint::of(&outcome)));
-        output.info(&format!("{verdict}\nreplay: {replay}"));
+        announce_failure(subject, &outcome, output);
     }
     if capsule.shrinking_runs_max().is_some() && !capsule.lacks_verdict() {
         output.info("--whole explains the run at once, without shrinking it");

@@ -52,7 +52,7 @@ fn check_all(
 
     let (mut conclusion, counts) = check.conclude();
     if counts.all < paths.len() {
-        conclusion.interrupt(counts.all, paths.len(), "capsules");
+        conclusion.interrupt(&format!("after {} of {} capsules", counts.all, paths.len()));
     }
     match args.format {
         Format::Json => context.print_json(suite::document(&conclusion, counts, &rows), output)?,

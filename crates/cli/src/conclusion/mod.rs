@@ -12,7 +12,6 @@ mod warning;
 pub(crate) use warning::{Warning, ranges};
 
 use crate::Exit;
-use core::fmt::Display;
 
 /// The result of a whole command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,9 +87,9 @@ impl Conclusion {
         Self { verdict, exit: verdict.exit(), reason: None, warnings }
     }
 
-    /// Notes that a signal has ended the command after `done` of `all` things, such as seeds.
-    pub(crate) fn interrupt(&mut self, done: impl Display, all: impl Display, things: &str) {
-        self.reason = Some(format!("interrupted after {done} of {all} {things}"));
+    /// Notes that a signal has ended the command at a point such as "after 3 of 5 seeds".
+    pub(crate) fn interrupt(&mut self, point: &str) {
+        self.reason = Some(format!("interrupted {point}"));
         if self.has_passed() {
             self.verdict = Verdict::Interrupted;
             self.exit = self.verdict.exit();

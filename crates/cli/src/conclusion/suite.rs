@@ -84,7 +84,7 @@ impl<'a> SuiteCheck<'a> {
         Some(result)
     }
 
-    /// Returns whether a capsule has not passed.
+    /// Returns whether any capsule has failed so far.
     pub(crate) const fn has_failed(&self) -> bool {
         self.counts.failed > 0
     }

@@ -42,7 +42,8 @@ pub(crate) fn search(
     search_until(Arc::new(|| false), path, failure, context, output)
 }
 
-/// Searches as [`search`] does, and keeps the best result so far once `stop` holds.
+/// Searches as [`search`] does, but returns `None` once `stop` holds. The best result so far may be milder
+/// and longer than one that an earlier search has saved.
 pub(crate) fn search_until(
     stop: IsStopped,
     path: &Path,
@@ -58,7 +59,7 @@ pub(crate) fn search_until(
     let progress = output.draws_progress().then(|| Progress::described(SEARCHING, output));
     let Searched { runs, found } = impact::search_until(Arc::clone(&stop), failure, impact::EVENTS_MAX)?;
     drop(progress);
-    if found.is_none() && stop() {
+    if stop() {
         let command = context.replay_of(path).command("shrink", None);
         output.info(&format!("interrupted during the search for the impact; to repeat it: {command}"));
         return Ok(None);

@@ -3,13 +3,13 @@
 use crate::args::NearbyOptions;
 use crate::context::Context;
 use crate::failures::saving::{self, SavedCapsule};
-use crate::failures::shrinking::{shrink_until, shrink_with_spinner};
+use crate::failures::shrinking::shrink_until;
 use crate::nodes::Nodes;
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use core::fmt::Display;
-use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck, StopFlag, search_nearby_in_parallel};
+use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck, search_nearby_in_parallel};
 use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{self, Replay, Tool, page};
@@ -79,17 +79,17 @@ pub(crate) fn search(
         let shrink = |new: &mut Capsule| {
             // The last write reports an error.
             let is_saved = capsule::write(&options.capsules, &name, &new.to_json()).is_ok();
-            if capsule.is_injected() || !outcome.verdict.is_failure() {
-                return shrink_with_spinner(new, recordings, output).map(drop);
+            if !capsule.is_injected() && outcome.verdict.is_failure() {
+                interrupt::listen();
+                if is_saved {
+                    let verdict = report::verdict_lines(scenario, outcome).swap_remove(0);
+                    let replay = context.replay_of(&path).command("replay", None);
+                    output.info(&format!("{verdict}\nreplay: {replay}"));
+                }
             }
-
-            let stop = interrupt::listen();
-            if is_saved {
-                let verdict = report::verdict_lines(scenario, outcome).swap_remove(0);
-                let replay = context.replay_of(&path).command("replay", None);
-                output.info(&format!("{verdict}\nreplay: {replay}"));
+            if !new.lacks_verdict() {
+                shrink_after_verdict(new, recordings, output);
             }
-            shrink_after_verdict(&stop, new, recordings, output);
             Ok(())
         };
         if let Some(saved) = save(scenario, outcome, capsule.limits(), recordings, destination, shrink)? {
@@ -102,12 +102,8 @@ pub(crate) fn search(
 }
 
 /// Shrinks a capsule until a signal comes. Neither that nor an error changes the verdict.
-fn shrink_after_verdict(
-    stop: &StopFlag,
-    capsule: &mut Capsule,
-    recordings: &Recordings,
-    output: &mut Output,
-) {
+fn shrink_after_verdict(capsule: &mut Capsule, recordings: &Recordings, output: &mut Output) {
+    let stop = interrupt::stop_flag();
     let earlier = capsule.reproduction.clone();
     let result = shrink_until(interrupt::is_requested, capsule, recordings, output);
     if let Err(error) = stop.unless_abandoned(result) {

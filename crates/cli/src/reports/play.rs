@@ -88,6 +88,13 @@ pub(crate) fn verdict(
     lines.join("\n")
 }
 
+/// Prints the first line of a verdict and its replay line to standard error, because the report comes later.
+pub(crate) fn announce_failure(subject: &Subject, outcome: &Outcome, output: &mut Output) {
+    let verdict = report::verdict_lines(&subject.scenario, outcome).swap_remove(0);
+    let replay = line_for_verdict(&subject.replay, outcome, &output.digest(&Fingerprint::of(outcome)));
+    output.info(&format!("{verdict}\nreplay: {replay}"));
+}
+
 /// Returns the command that shows the verdict of a run again. A failure without a violation comes from steps
 /// that do nothing with any seed, which `run` checks and `replay` does not.
 pub(crate) fn line_for_verdict(replay: &Replay, outcome: &Outcome, digest: &Fingerprint) -> String {

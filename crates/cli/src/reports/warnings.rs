@@ -2,6 +2,7 @@
 
 use crate::conclusion::{Conclusion, Verdict, Warning};
 use crate::terminal::annotation::github_line;
+use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use seaworthy_failure::report::Sentences;
 use seaworthy_outcome::WarningSum;
@@ -37,6 +38,10 @@ pub(crate) fn row(verdict: String, warnings: &WarningSum) -> String {
 pub(crate) fn print_reason(conclusion: &Conclusion, output: &mut Output) {
     let Some(reason) = &conclusion.reason else { return };
     match conclusion.verdict {
+        // The counts of a quiet report would look complete.
+        Verdict::Fail | Verdict::NoVerdict | Verdict::NotReproduced if interrupt::is_requested() => {
+            output.warn(reason)
+        }
         Verdict::Fail | Verdict::Different | Verdict::NoVerdict | Verdict::NotReproduced => {
             output.info(reason)
         }

@@ -2,11 +2,14 @@
 //! program at once.
 
 use crate::Exit;
+use core::time::Duration;
 use seaworthy_campaign::StopFlag;
 use signal_hook::consts::signal;
 use signal_hook::flag;
+use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, OnceLock};
+use std::thread;
 
 /// Ctrl-C, `kill`, and the end of the terminal or the connection.
 #[cfg(unix)]
@@ -20,23 +23,48 @@ static STOP: LazyLock<StopFlag> = LazyLock::new(StopFlag::default);
 /// Whether the next signal ends the program. A handler cannot be removed, so it is registered only once.
 static IS_FATAL: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
+/// How long further signals count as the first one. `timeout` sends one to the program and one to its group.
+const ECHO: Duration = Duration::from_millis(250);
+
+/// How long a terminal stays silent after a signal, before it says how to end the wait.
+const PATIENCE: Duration = Duration::from_secs(2);
+
 /// Registers the handlers. If the system refuses, signals kill the program as usual.
 fn register() -> Arc<AtomicBool> {
     let is_fatal = Arc::new(AtomicBool::new(false));
+    let shared = Arc::clone(&is_fatal);
+    if thread::Builder::new().name("signals".into()).spawn(move || allow_second_signal(&shared)).is_err() {
+        return is_fatal;
+    }
+
     seaworthy_process::stop_waiting_when(Arc::clone(&STOP.0));
     for number in SIGNALS.into_iter().filter(|number| !is_ignored(*number)) {
         let code = Exit::Interrupted as i32;
-        // The order matters: the first signal must find the flag unset.
         let _ = flag::register_conditional_shutdown(number, code, Arc::clone(&is_fatal))
-            .and_then(|_| flag::register(number, Arc::clone(&is_fatal)))
             .and_then(|_| flag::register(number, Arc::clone(&STOP.0)));
     }
     is_fatal
 }
 
-/// Starts to handle signals, also after [`stop_listening`].
+/// Waits for the first signal, and then lets another one end the program.
+#[expect(clippy::disallowed_methods, reason = "signals come in real time, and decide no run")]
+fn allow_second_signal(is_fatal: &AtomicBool) {
+    while !is_requested() {
+        thread::sleep(ECHO);
+    }
+    thread::sleep(ECHO);
+    is_fatal.store(true, Ordering::SeqCst);
+
+    thread::sleep(PATIENCE);
+    if io::stderr().is_terminal() {
+        // An error here could only be reported to the same stream.
+        let _ = writeln!(io::stderr(), "finishing the work in progress; press Ctrl-C again to exit at once");
+    }
+}
+
+/// Starts to handle signals.
 pub(crate) fn listen() -> StopFlag {
-    IS_FATAL.get_or_init(register).store(is_requested(), Ordering::SeqCst);
+    IS_FATAL.get_or_init(register);
     stop_flag()
 }
 
@@ -69,7 +97,7 @@ fn is_ignored(number: i32) -> bool {
     let Ok(status) = std::fs::read_to_string("/proc/self/status") else {
         // Other systems have no such file. `nohup` never leaves standard error on a terminal.
         #[cfg(unix)]
-        return number == signal::SIGHUP && !std::io::IsTerminal::is_terminal(&std::io::stderr());
+        return number == signal::SIGHUP && !io::stderr().is_terminal();
         #[cfg(not(unix))]
         return false;
     };

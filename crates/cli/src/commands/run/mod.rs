@@ -59,9 +59,10 @@ fn run_files(
 
     let mut totals = Totals::default();
     let mut sole = None;
-    let mut done = 0;
+    let mut begun = 0;
     let _watching = interrupt::stop_flag().watch_all();
     for (subject, reason) in subjects.iter().take_while(|_| !interrupt::is_requested()) {
+        begun += 1;
         let scenario = &subject.scenario;
         let file = subject.replay.scenario.as_deref();
         // A capsule or a seed is there to show its failure.
@@ -78,27 +79,22 @@ fn run_files(
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
             }
-            done += 1;
             continue;
         }
 
         let _replay = file.is_some().then(|| replay_by_seed(subject.replay.clone()));
         let job = ScenarioJob { args, subject, is_list, context };
-        let conclusion = match job.run(&accepted, &mut totals, junit, output) {
-            Ok(Some(conclusion)) => conclusion,
-            Err(error) if !(is_list && interrupt::is_requested()) => return Err(error),
-            _ => break,
-        };
-        // A scenario has a reason only if it lacks some seeds.
-        done += usize::from(conclusion.reason.is_none());
-        sole = (!is_list).then_some(conclusion);
+        match job.run(&accepted, &mut totals, junit, output) {
+            Err(_) if is_list && interrupt::is_requested() => {}
+            result => sole = result?.filter(|_| !is_list),
+        }
     }
 
     // A single scenario has printed its own conclusion.
     let is_printed = sole.is_some();
     let mut conclusion = sole.unwrap_or_else(|| totals.list.conclude(context.loss_warning()));
-    if is_list && done < subjects.len() {
-        conclusion.interrupt(done, subjects.len(), "scenarios");
+    if is_list && interrupt::is_requested() {
+        conclusion.interrupt(&format!("in scenario {begun} of {}", subjects.len()));
     }
     match args.format {
         Format::Json => context.print_json(totals.document(&conclusion), output)?,

@@ -78,6 +78,10 @@ impl ScenarioJob<'_> {
         if conclusion.exit == Exit::Violation {
             interrupt::listen();
         }
+        let waits_for_list = self.is_list && (args.format == Format::Json || self.is_brief(output));
+        if let Some(outcome) = sweep.failures.first().filter(|_| waits_for_list) {
+            totals.announce_first(subject, outcome, output);
+        }
 
         if args.format == Format::Text && self.is_brief(output) {
             print_row(&sweep, output)?;
@@ -141,7 +145,9 @@ impl ScenarioJob<'_> {
             observed.add(outcome, subject);
             if outcome.verdict.is_failure() {
                 interrupt::listen();
-                if is_printed && printed.is_ok() {
+                if !is_printed {
+                    totals.announce_first(subject, outcome, output);
+                } else if printed.is_ok() {
                     printed = failures.add(subject, outcome, &[], output);
                 }
             }
@@ -160,7 +166,7 @@ impl ScenarioJob<'_> {
 
         let mut conclusion = self.conclude(sweep, observed);
         if done != seeds {
-            conclusion.interrupt(sweep.runs(), seeds.end - seeds.start, "seeds");
+            conclusion.interrupt(&format!("after {} of {} seeds", sweep.runs(), seeds.end - seeds.start));
         }
         totals.documents.extend(sweep::json(sweep, &conclusion, &done));
         if is_printed {

@@ -5,13 +5,15 @@ use super::sweep;
 use crate::Exit;
 use crate::conclusion::Conclusion;
 use crate::conclusion::scenarios::ScenarioList;
-use crate::reports::play::next_command;
+use crate::reports::play::{announce_failure, next_command};
 use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_campaign::results::FailedRun;
 use seaworthy_campaign::{Accepted, AcceptedRuns, Sweep};
+use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
+use seaworthy_outcome::Outcome;
 use seaworthy_record::record::Recognition;
 use serde_json::{Value, json};
 use std::io;
@@ -34,6 +36,7 @@ pub(super) struct Totals {
     /// The same for each kind of run without a verdict.
     no_verdict: Vec<NoVerdictReport>,
     next: Option<String>,
+    has_announced: bool,
 }
 
 /// What is printed about the first run of a kind that has no verdict.
@@ -59,6 +62,13 @@ impl Totals {
             (Some(all), Some(one)) => all.recognised.retain(|what| one.recognised.contains(what)),
             (Some(_), None) => {}
             (all @ None, one) => all.clone_from(one),
+        }
+    }
+
+    /// Announces a failure that the report shows only at its end, unless it has announced one already.
+    pub(super) fn announce_first(&mut self, subject: &Subject, outcome: &Outcome, output: &mut Output) {
+        if !core::mem::replace(&mut self.has_announced, true) {
+            announce_failure(subject, outcome, output);
         }
     }
 

@@ -202,6 +202,20 @@ pub(super) fn print(
     }
 }
 
+/// Prints the verdict of a kind of failure whose JSON waits for a shrink.
+#[expect(clippy::unnecessary_wraps, reason = "it takes the place of `print`")]
+pub(super) fn announce(
+    part: Part,
+    one: &FailureKind<'_>,
+    campaign: &CampaignConclusion<'_>,
+    output: &mut Output,
+) -> io::Result<()> {
+    if matches!(part, Part::Verdict) && one.waits_for_shrink {
+        repeat_verdict(one, campaign.results.campaign(), output);
+    }
+    Ok(())
+}
+
 /// Repeats the verdict and the replay line on standard error, so that scripts still find each of them once.
 pub(super) fn repeat_verdict(one: &FailureKind<'_>, campaign: &Campaign, output: &mut Output) {
     let text = one.text(campaign, output);

@@ -40,7 +40,7 @@ pub(crate) fn report(
             text::print_end(campaign, output)?;
         }
         Format::Json => {
-            examine(campaign, examination, output, |_, _, _, _| Ok(()))?;
+            examine(campaign, examination, output, kind::announce)?;
             campaign.update_losses(context.loss_warning());
             context.print_json(json::document(campaign), output)?;
         }
