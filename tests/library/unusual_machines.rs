@@ -74,3 +74,13 @@ fn a_call_that_json_would_change_is_refused() {
     let message = failure(|| drop(Cluster::builder().machine::<Table<0>>().start().query(Some(None))));
     assert_has(&message, &["Some(None) is read back from JSON as None"]);
 }
+
+#[test]
+fn the_cost_of_a_run_counts_the_growth_of_a_state_but_not_its_fixed_part() {
+    let mut cluster = Cluster::builder().machine::<Table<10_000>>().start();
+    for key in 0..3 {
+        cluster.call([(key, "x".repeat(93))].into()).unwrap();
+    }
+    // Each further row has 100 bytes of JSON.
+    assert_eq!(cluster.finish().outcome.run_stats.growth_checked, 100 + 200);
+}

@@ -13,6 +13,16 @@ use seaworthy_scenario::Scenario;
 /// this many events.
 pub(crate) const SET_UP: u64 = 300;
 
+/// How many entries of an initial log a node writes and reads in the time of one event.
+const ENTRIES_PER_EVENT: u64 = 4;
+
+/// How many links between processes are set up in that time.
+const LINKS_PER_EVENT: u64 = 2;
+
+/// How many bytes of a test's state machine are copied, saved and restored in that time. Only the growth of
+/// its snapshot counts, because a large fixed part is usually plain bytes.
+const STATE_BYTES_PER_EVENT: u64 = 32;
+
 /// The cost of an event of a node on tokio, which runs several tasks. An idle wake-up costs 1.
 const TOKIO_EVENT: u64 = 6;
 
@@ -75,8 +85,13 @@ impl Meter {
         }
     }
 
-    /// Returns the cost of the run that has just ended.
-    pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
+    /// Returns the cost of the run that has just ended, without [`SET_UP`].
+    pub(crate) fn cost(&mut self, scenario: &Scenario, outcome: &Outcome) -> u64 {
+        let of_state = outcome.run_stats.growth_checked / STATE_BYTES_PER_EVENT;
+        self.cost_of_events(outcome) + further_set_up(scenario) + of_state
+    }
+
+    fn cost_of_events(&mut self, outcome: &Outcome) -> u64 {
         let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
         match self {
             Self::Cheap => outcome.stats.events + hangs * CHEAP_HANG,
@@ -94,9 +109,32 @@ impl Meter {
     }
 }
 
+/// Returns what a long initial log and many processes cost beyond [`SET_UP`].
+pub(crate) fn further_set_up(scenario: &Scenario) -> u64 {
+    let nodes = u64::from(scenario.nodes);
+    let entries = scenario.past.as_ref().map_or(0, |past| u64::from(past.entries));
+    let processes = nodes + scenario.workload.as_ref().map_or(0, |workload| u64::from(workload.clients));
+    (nodes * entries / ENTRIES_PER_EVENT + processes.pow(2) / LINKS_PER_EVENT).saturating_sub(SET_UP)
+}
+
 /// Returns the violations of a run, those of waived properties too: a hang takes as long if it fails nothing.
 fn breaches(outcome: &Outcome) -> impl Iterator<Item = &Violation> {
     outcome.violations.iter().chain(outcome.tolerated())
+}
+
+#[test]
+fn only_long_logs_many_clients_and_growing_states_cost_more_than_their_events() {
+    let further = |fields: &str, growth: u64| {
+        let text = format!(r#"{{ "name": "cost", "nodes": 4 {fields} }}"#);
+        let scenario = Scenario::parse("cost", &text).expect("it is valid");
+        let mut outcome = seaworthy_runner::Run::new(&Scenario::new("plain", 1)).run().expect("it runs");
+        outcome.run_stats.growth_checked = growth;
+        Meter::of(&scenario).cost(&scenario, &outcome) - outcome.stats.events
+    };
+    assert_eq!(further(r#", "workload": { "clients": 5 }, "past": { "entries": 200 }"#, 0), 0);
+    assert_eq!(further(r#", "past": { "entries": 1000 }"#, 0), 708);
+    assert_eq!(further(r#", "workload": { "clients": 96 }"#, 0), 4_700);
+    assert_eq!(further("", 3_200), 100);
 }
 
 #[cfg(feature = "cli")]

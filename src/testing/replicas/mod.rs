@@ -49,6 +49,9 @@ pub(super) struct ReplicasOf<M: Machine> {
     answers: BTreeMap<Handle, FirstAnswer<M::Answer>>,
     /// The answer that a client has received last.
     received: Option<Handle>,
+    /// The length of the first snapshot that was checked.
+    first_length: Option<usize>,
+    growth_checked: u64,
     failure: Option<Facts>,
 }
 
@@ -68,6 +71,8 @@ impl<M: Machine> ReplicasOf<M> {
             snapshots: BTreeMap::new(),
             answers: BTreeMap::new(),
             received: None,
+            first_length: None,
+            growth_checked: 0,
             failure: None,
         }
     }
@@ -157,10 +162,7 @@ impl<M: Machine> ReplicasOf<M> {
 
         // A node can take a snapshot at any time, so every state must survive one.
         let machine = self.replica(at.node).machine.clone();
-        let restored = match self.failure {
-            None => self.accept(checked_snapshot(at.index, &machine, None, M::restore(&machine.snapshot()))),
-            Some(_) => None,
-        };
+        let restored = if self.failure.is_none() { self.restored(at.index, &machine) } else { None };
 
         let reference = Arc::new(Reference { history, node: at.node, machine, restored, model });
         self.recent.insert(history, Arc::clone(&reference));
@@ -168,6 +170,14 @@ impl<M: Machine> ReplicasOf<M> {
             self.recent.pop_first();
         }
         self.replica(at.node).reference = reference;
+    }
+
+    /// Returns a machine as its snapshot restores it, or reports why that fails.
+    fn restored(&mut self, index: u64, machine: &M) -> Option<M> {
+        let snapshot = machine.snapshot();
+        let first_length = *self.first_length.get_or_insert(snapshot.len());
+        self.growth_checked += snapshot.len().saturating_sub(first_length) as u64;
+        self.accept(checked_snapshot(index, machine, None, M::restore(&snapshot)))
     }
 
     /// Returns the machine from a snapshot, or reports its failure.
@@ -330,6 +340,10 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
 
     fn take_failure(&mut self) -> Option<Facts> {
         self.failure.take()
+    }
+
+    fn growth_checked(&self) -> u64 {
+        self.growth_checked
     }
 
     fn duplicate(&self) -> Box<dyn Replicas> {

@@ -373,3 +373,14 @@ fn a_kill_at_a_storage_operation_becomes_a_plain_kill() {
     let steps = shrunk(&Scenario::parse("s.json", text).expect("it is valid"), 0).scenario.steps;
     assert!(steps.iter().any(|step| matches!(step, Step::Kill(_))), "{steps:?}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_long_initial_log_is_removed_before_it_uses_up_the_budget() {
+    let scenario = crate::support::scenario(
+        r#""mutation": "append_answered_before_durable", "past": { "index": 100000, "entries": 100000 },
+        "workload": { "clients": 3, "operations": 50 }, "steps": [{ "sleep": "1s" }]"#,
+    );
+    let shrunk = shrink(&scenario, 77, LIMITS).expect("the build has the bug").expect("the run fails");
+    assert!(shrunk.is_minimal && shrunk.scenario.past.is_none(), "{}", shrunk.scenario.to_text());
+}

@@ -130,7 +130,7 @@ impl<'a> Search<'a> {
             let broken = breaches(&outcome);
             let Some(last) = broken.last() else { break };
             let (start, again) = up_to(last, &scenario, LIMITS)?;
-            self.pay(&again);
+            self.pay(&scenario, &again);
             for _ in 0..tries {
                 let next = self.candidates.continued(&start, last.node);
                 if let Some(outcome) = self.attempt(&next)?.filter(|it| breaches(it).len() > broken.len()) {
@@ -184,7 +184,7 @@ impl<'a> Search<'a> {
     /// Keeps the capsule of a run, if its impact recurs when the steps run exactly as written.
     fn keep(&mut self, rank: Rank, impact: &Violation, scenario: &Scenario) -> Result<(), Unavailable> {
         let (ran, again) = up_to(impact, scenario, LIMITS)?;
-        self.pay(&again);
+        self.pay(scenario, &again);
         for scenario in [&ran, scenario].into_iter().filter(|scenario| scenario.check().is_ok()) {
             let name = format!("harm_of_{}", self.capsule.violation.property);
             let check_only = vec![impact.property];
@@ -204,12 +204,12 @@ impl<'a> Search<'a> {
 
     fn play(&mut self, scenario: &Scenario, manner: Manner) -> Result<Outcome, Unavailable> {
         let outcome = Run::unchecked(scenario).limits(LIMITS).manner(manner).run()?;
-        self.pay(&outcome);
+        self.pay(scenario, &outcome);
         Ok(outcome)
     }
 
-    fn pay(&mut self, outcome: &Outcome) {
+    fn pay(&mut self, scenario: &Scenario, outcome: &Outcome) {
         self.runs += 1;
-        self.left = self.left.saturating_sub(SET_UP + self.meter.cost(outcome));
+        self.left = self.left.saturating_sub(SET_UP + self.meter.cost(scenario, outcome));
     }
 }

@@ -181,7 +181,7 @@ impl Branches<'_> {
             }
             let reseed = Reseed { after: place.records, next: *next };
             let outcome = Run::unchecked(&cut).limits(self.limits).reseed(reseed).run()?;
-            self.budget.pay(&outcome)?;
+            self.budget.pay(&cut, &outcome)?;
             failed += u32::from(outcome.violations.iter().any(counts));
         }
         Ok(Moment { failed, of, ..sample })

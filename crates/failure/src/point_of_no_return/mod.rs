@@ -89,7 +89,7 @@ impl Stop {
 struct Budget {
     meter: Meter,
     spent: u64,
-    /// How much the branches may still cost beyond their events. Only costly nodes and child processes do.
+    /// How much the branches may still cost beyond their events.
     extra: u64,
 }
 
@@ -98,8 +98,8 @@ impl Budget {
         Self { meter: Meter::of(scenario), spent: 0, extra }
     }
 
-    fn pay(&mut self, outcome: &Outcome) -> Result<(), Stop> {
-        let cost = self.meter.cost(outcome);
+    fn pay(&mut self, scenario: &Scenario, outcome: &Outcome) -> Result<(), Stop> {
+        let cost = self.meter.cost(scenario, outcome);
         self.spent += cost;
         self.extra = self.extra.checked_sub(cost - outcome.stats.events).ok_or(Stop::OverBudget)?;
         Ok(())
@@ -132,7 +132,7 @@ impl Branches<'_> {
                 .reseed(Reseed { after: after.number, next })
                 .run()?
         };
-        self.budget.pay(&outcome)?;
+        self.budget.pay(self.scenario, &outcome)?;
         if self.budget.spent >= self.cost_max {
             return Err(Stop::OverBudget);
         }
@@ -184,9 +184,9 @@ pub fn quick_point_of_no_return(
     outcome: &Outcome,
     limits: Limits,
 ) -> Result<Option<PointOfNoReturn>, Unavailable> {
-    let events = outcome.stats.events;
-    let is_short = events <= QUICK_EVENTS_MAX / (u64::from(BRANCHES) * MOMENTS_IN_ALL);
-    if !is_short || Meter::of(scenario).cost(outcome) > events {
+    let mut meter = Meter::of(scenario);
+    let is_short = meter.cost(scenario, outcome) <= QUICK_EVENTS_MAX / (u64::from(BRANCHES) * MOMENTS_IN_ALL);
+    if !is_short || !matches!(meter, Meter::Cheap) {
         return Ok(None);
     }
     // A branch that passes can be far longer than the run. One that reaches this limit ends the search.
@@ -206,7 +206,7 @@ fn search(
 
     let in_all = u64::from(BRANCHES) * MOMENTS_IN_ALL;
     let events_max = if abilities(scenario).is_costly { COSTLY_EVENTS_MAX } else { EVENTS_MAX };
-    if Meter::of(scenario).cost(&outcome).saturating_mul(in_all) > events_max {
+    if Meter::of(scenario).cost(scenario, &outcome).saturating_mul(in_all) > events_max {
         return Ok(None);
     }
 

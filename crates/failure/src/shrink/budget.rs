@@ -82,8 +82,8 @@ impl Budget {
     }
 
     /// Counts the run that has just ended.
-    pub(super) fn pay(&mut self, outcome: &Outcome) {
-        let cost = SET_UP + self.meter.cost(outcome);
+    pub(super) fn pay(&mut self, scenario: &Scenario, outcome: &Outcome) {
+        let cost = SET_UP + self.meter.cost(scenario, outcome);
         self.pay_cost(cost);
     }
 

@@ -87,6 +87,9 @@ pub trait Replicas: Any + Send + Sync {
     /// Returns the first rule that a replica has broken since the last call.
     fn take_failure(&mut self) -> Option<Facts>;
 
+    /// Returns by how many bytes the states that were checked so far exceed the first one, in total.
+    fn growth_checked(&self) -> u64;
+
     /// Returns a copy of all replicas.
     fn duplicate(&self) -> Box<dyn Replicas>;
 }

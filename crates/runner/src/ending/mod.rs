@@ -229,6 +229,7 @@ impl Ending {
     /// Makes the outcome. `whole` has all steps, also if a test has added them during the run.
     fn outcome(mut self, driver: Driver<'_>, whole: &Scenario) -> Outcome {
         let mut violations = driver.sim.observer().judge.verdict();
+        let growth_checked = driver.evaluator().replicas().map_or(0, |replicas| replicas.growth_checked());
         let Driver { scenario, seed, kinds, sim, .. } = driver;
         let records = sim.records();
         let at = sim.now();
@@ -255,6 +256,7 @@ impl Ending {
 
         let server = collector.server.take();
         let mut run_stats = collector.conclude(&judge, misdirected, at);
+        run_stats.growth_checked = growth_checked;
         let server = server.map(|server| server.conclude(whole, calls, &run_stats.disk_faults));
         run_stats.server = server.map(|run| Box::new(ServerRun { untested, ..run }));
 

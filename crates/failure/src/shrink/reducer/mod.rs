@@ -280,7 +280,7 @@ impl Reducer {
             .run()
             .ok()?;
 
-        self.budget.pay(&outcome);
+        self.budget.pay(&scenario, &outcome);
         self.note_candidate();
         Some((outcome, done))
     }
@@ -298,7 +298,7 @@ impl Reducer {
     ) -> Option<W> {
         let _watching = self.budget.watch();
         let outcome = Run::unchecked(scenario).limits(self.limits).observer(&mut observer).run().ok()?;
-        self.budget.pay(&outcome);
+        self.budget.pay(scenario, &outcome);
         Some(observer)
     }
 
@@ -309,7 +309,7 @@ impl Reducer {
         }
         let _watching = self.budget.watch();
         let run = Recorded::run(scenario, scenario.seed.0, limits).ok()?;
-        self.budget.pay(&run.outcome);
+        self.budget.pay(scenario, &run.outcome);
         Some(run)
     }
 
