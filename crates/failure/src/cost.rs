@@ -110,7 +110,7 @@ impl Meter {
 }
 
 /// Returns what a long initial log and many processes cost beyond [`SET_UP`].
-pub(crate) fn further_set_up(scenario: &Scenario) -> u64 {
+fn further_set_up(scenario: &Scenario) -> u64 {
     let nodes = u64::from(scenario.nodes);
     let entries = scenario.past.as_ref().map_or(0, |past| u64::from(past.entries));
     let processes = nodes + scenario.workload.as_ref().map_or(0, |workload| u64::from(workload.clients));

@@ -376,7 +376,7 @@ fn a_kill_at_a_storage_operation_becomes_a_plain_kill() {
 
 #[test]
 #[ignore = "slow"]
-fn a_long_initial_log_is_removed_before_it_uses_up_the_budget() {
+fn the_cost_of_a_long_initial_log_leaves_enough_budget_to_remove_it() {
     let scenario = crate::support::scenario(
         r#""mutation": "append_answered_before_durable", "past": { "index": 100000, "entries": 100000 },
         "workload": { "clients": 3, "operations": 50 }, "steps": [{ "sleep": "1s" }]"#,

@@ -20,8 +20,8 @@ const TIMEOUTS: u64 = 10;
 /// The events of a branch beyond those of the scenario. The limit keeps a livelocked branch cheap.
 const EVENTS_MAX: u64 = 5_000;
 
-/// What the branches of a costly node or a child process may cost beyond their events. Every HTML report
-/// waits for them.
+/// What the branches may cost beyond their events, such as those of a costly node or of a long initial log.
+/// Every HTML report waits for them.
 const EXTRA_MAX: u64 = 2_000_000;
 
 /// Longer scenarios are skipped, because the cost grows with the square of the number of steps.
@@ -60,7 +60,7 @@ pub fn is_by_hand(scenario: &Scenario) -> bool {
 
 /// Finds the step after which the failure of a scenario always occurs. Returns `None` if the scenario does
 /// not begin by holding messages and timers, does not fail, has more than 100 steps, fails a liveness check
-/// or an expectation, or if its node is costly or runs in a child process, and would take too long.
+/// or an expectation, or if its node or its state is so costly that the search would take too long.
 ///
 /// Branches begin after a step. Equal scenarios give equal results. The result is a sample: it can miss
 /// branches that occur less than once in a hundred.

@@ -7,9 +7,8 @@
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
 use super::reducer::{End, Reducer, SEEDS};
-use super::simplify::{Simplify, disks, header};
+use super::simplify::disks;
 use super::{LIVELOCK_EVENTS_MIN, Recorded, Size, opaque, phases, resample, sequential, small_clusters};
-use crate::cost;
 use seaworthy_node::Abilities;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::violation::{Property, Violation};
@@ -22,8 +21,7 @@ type Pass = fn(&mut Search<'_>);
 
 /// The passes, each with the most events that it may take from the budget. The passes that only look for a
 /// better starting point get a fraction, because they may find nothing.
-const PASSES: [(Pass, u64); 9] = [
-    (reset_costly_settings, EVENTS_MAX / 4),
+const PASSES: [(Pass, u64); 8] = [
     (remove_steps_of_impact, SHARE / 2),
     (check_liveness_earlier, EVENTS_MAX / 4),
     (start_from_final_disks, EVENTS_MAX / 4),
@@ -92,9 +90,6 @@ const DELIVERIES_MAX: u64 = 100;
 /// The most events of an impact that are written out. An impact has a small budget, which more would use up.
 const IMPACT_EVENTS_MAX: u64 = 300;
 
-/// A set-up that costs at most this much leaves the budget enough for some thousand candidates.
-const SET_UP_CHEAP: u64 = 2_000;
-
 /// The result depends on what is removed first, so several orders may be tried.
 const ORDERS: [(Nearest, End); 3] =
     [(Nearest::Oldest, End::Last), (Nearest::Newest, End::Last), (Nearest::Oldest, End::First)];
@@ -160,13 +155,6 @@ fn shrink_sequence_of_calls(search: &mut Search<'_>) {
     }
 }
 
-/// Tries the run without the settings that would make every candidate costly.
-fn reset_costly_settings(search: &mut Search<'_>) {
-    if cost::further_set_up(&search.scenario) > SET_UP_CHEAP {
-        search.simplify_written(header::coarse);
-    }
-}
-
 /// Shortens the run of an impact, for which no other runs are sought.
 fn remove_steps_of_impact(search: &mut Search<'_>) {
     if search.reducer.lead_up.is_some() {
@@ -176,7 +164,16 @@ fn remove_steps_of_impact(search: &mut Search<'_>) {
 
 /// Removes steps as they are written, before hundreds of messages become steps too.
 fn remove_written_steps(search: &mut Search<'_>) {
-    search.simplify_written(Reducer::minimise);
+    let mut plan = plan::written(&search.scenario);
+    search.reducer.minimise(&mut plan);
+
+    let scenario = plan.scenario();
+    if let Ok(run) = Recorded::run(&scenario, scenario.seed.0, search.reducer.limits)
+        && search.reducer.found(&run.outcome).is_some()
+    {
+        search.scenario = scenario;
+        search.run = run;
+    }
 }
 
 /// Moves the liveness check to an earlier time at which the cluster is already stuck.
@@ -283,20 +280,6 @@ impl Search<'_> {
     /// Returns limits for a candidate that need not run much longer than the original.
     fn no_longer(&self) -> Limits {
         Limits { events_max: self.reducer.limits.events_max.min(2 * self.run.outcome.stats.events + 1_000) }
-    }
-
-    /// Simplifies the scenario as it is written, and goes on with the result.
-    fn simplify_written(&mut self, simplify: Simplify) {
-        let mut plan = plan::written(&self.scenario);
-        simplify(self.reducer, &mut plan);
-
-        let scenario = plan.scenario();
-        if let Ok(run) = Recorded::run(&scenario, scenario.seed.0, self.reducer.limits)
-            && self.reducer.found(&run.outcome).is_some()
-        {
-            self.scenario = scenario;
-            self.run = run;
-        }
     }
 
     fn has_at_most(&self, events: u64) -> bool {

@@ -72,7 +72,7 @@ pub struct RunStats {
     pub steps_judged: u64,
     /// The number of client operations in the linearizability check.
     pub operations_judged: u64,
-    /// For a test's state machine: by how many bytes its checked snapshots exceed the first one, in total.
+    /// For a test's state machine: the sum of the bytes that each checked snapshot has more than the first.
     pub growth_checked: u64,
     /// The highest committed index at the end of the run, after the liveness check.
     pub committed_at_end: u64,

@@ -87,7 +87,7 @@ pub trait Replicas: Any + Send + Sync {
     /// Returns the first rule that a replica has broken since the last call.
     fn take_failure(&mut self) -> Option<Facts>;
 
-    /// Returns by how many bytes the states that were checked so far exceed the first one, in total.
+    /// Returns the sum of the bytes that each checked snapshot has more than the first.
     fn growth_checked(&self) -> u64;
 
     /// Returns a copy of all replicas.
