@@ -115,7 +115,7 @@ fn a_signal_after_a_failed_scenario_leaves_out_the_unfinished_ones() {
     let list = "run scenario.json the_long_one.json --seeds 0..2000 --jobs 1 --junit report.xml";
     let (_, after, code) = interrupt_at("FAIL sometimes_fails", "TERM", &directory, list);
     assert_eq!(code, Some(1), "{after}");
-    assert!(after.contains("\nreplay: ") && after.contains("interrupted in scenario "), "{after}");
+    assert!(after.contains("\nreplay: ") && after.contains("interrupted in scenario 2 of 2"), "{after}");
 
     let report = fs::read_to_string(directory.join("report.xml")).expect("it is written");
     assert!(report.contains("<failure") && !report.contains("the_long_one.json"), "{report}");

@@ -45,7 +45,8 @@ fn a_directory_has_one_line_for_each_scenario_then_its_failures_and_a_summary() 
         "{text}"
     );
     let end = format!(" debug ./b.json\n\n1 of 3 scenarios failed on builtin\n{warning}\n");
-    assert!(text.contains(" explain ./b.json\ndebug: ") && text.ends_with(&end), "{text}");
+    let (_, announced) = text.split_once(&end).expect("the summary ends the standard output");
+    assert!(text.contains(" explain ./b.json\ndebug: ") && announced.starts_with("FAIL "), "{text}");
 }
 
 #[test]
@@ -54,7 +55,7 @@ fn a_long_list_shows_each_broken_rule_and_says_how_to_see_the_rest() {
     let directory = directory_with("short_output/long", &[("a.json", HASTY), ("z.json", stuck)]);
     let text = printed(&directory, &format!("run {}z.json", "a.json ".repeat(6)), 1);
     let reports = ["  in hasty", "  in stuck"].map(|name| text.matches(name).count());
-    assert_eq!(reports, [4, 1], "{text}");
+    assert_eq!(reports, [4 + 1, 1], "the first one is also announced: {text}");
     assert!(text.contains("\n--verbose shows 2 more failures in full\n"), "{text}");
 }
 

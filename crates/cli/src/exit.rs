@@ -31,7 +31,7 @@ pub enum Exit {
     /// Neither a pass nor a violation: a check has given up, events could not be checked, or merged results
     /// or a search are incomplete.
     Undecided = 6,
-    /// A signal has ended the command before it could report a failure.
+    /// A signal has ended the command early.
     Interrupted = 130,
     /// An internal error: a bug in this program.
     Internal = 70,
@@ -51,7 +51,7 @@ Exit codes:
       passes
    6  undecided: a check or a search could not finish, or results are missing
   70  internal error: a bug in seaworthy
- 130  a signal ended the command before it could report a failure";
+ 130  a signal ended the command early";
 
     /// Returns the code for the verdict of a run.
     pub(crate) const fn of(verdict: Verdict) -> Self {

@@ -62,7 +62,8 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
 
         assert_eq!(output.status.code(), Some(1), "{messages}");
         assert_eq!(messages.matches("provisional verdict: the run with seed 0x1 violates ").count(), 1);
-        assert_omits(&messages, &["FAIL", "replay:"]);
+        let (provisional, _) = messages.split_once("replaying the run to confirm").expect("it is replayed");
+        assert_omits(provisional, &["FAIL", "replay:"]);
         serde_json::from_slice::<serde_json::Value>(&output.stdout).unwrap();
     }
 }

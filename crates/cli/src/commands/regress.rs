@@ -36,7 +36,10 @@ fn check_all(
     let mut check = SuiteCheck::new(&nodes, &args.nearby, args.format == Format::Text);
     let mut rows = Vec::new();
     let mut watching = None;
-    for path in paths.iter().take_while(|_| !interrupt::is_requested()) {
+    for path in &paths {
+        if interrupt::is_requested() {
+            break;
+        }
         let watch = Watch::start();
         let Some(result) = check.check(path, output) else { break };
         if check.has_failed() {

@@ -110,6 +110,10 @@ impl Conclusion {
         }
     }
 
+    pub(crate) const fn has_done_all_work(&self) -> bool {
+        self.reason.is_none()
+    }
+
     pub(crate) fn has_passed(&self) -> bool {
         self.verdict == Verdict::Pass
     }

@@ -1,4 +1,4 @@
-//! Signals: once a command has results to keep, the first one ends it cleanly. The second one ends the
+//! Signals: once a command has results to keep, the first one ends it cleanly. A later one ends the
 //! program at once.
 
 use crate::Exit;
@@ -23,7 +23,8 @@ static STOP: LazyLock<StopFlag> = LazyLock::new(StopFlag::default);
 /// Whether the next signal ends the program. A handler cannot be removed, so it is registered only once.
 static IS_FATAL: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
-/// How long further signals count as the first one. `timeout` sends one to the program and one to its group.
+/// Further signals count as the first one for at least this long, and at most twice as long. `timeout` sends
+/// one to the program and one to its group.
 const ECHO: Duration = Duration::from_millis(250);
 
 /// How long a terminal stays silent after a signal, before it says how to end the wait.

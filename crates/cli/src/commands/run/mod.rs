@@ -59,10 +59,12 @@ fn run_files(
 
     let mut totals = Totals::default();
     let mut sole = None;
-    let mut begun = 0;
+    let mut finished = 0;
     let _watching = interrupt::stop_flag().watch_all();
-    for (subject, reason) in subjects.iter().take_while(|_| !interrupt::is_requested()) {
-        begun += 1;
+    for (subject, reason) in &subjects {
+        if interrupt::is_requested() {
+            break;
+        }
         let scenario = &subject.scenario;
         let file = subject.replay.scenario.as_deref();
         // A capsule or a seed is there to show its failure.
@@ -79,22 +81,27 @@ fn run_files(
             if args.format == Format::Text && !output.quiet {
                 output.line(&format!("SKIP {}  {reason}", escaped(&scenario.name)))?;
             }
+            finished += 1;
             continue;
         }
 
         let _replay = file.is_some().then(|| replay_by_seed(subject.replay.clone()));
         let job = ScenarioJob { args, subject, is_list, context };
-        match job.run(&accepted, &mut totals, junit, output) {
-            Err(_) if is_list && interrupt::is_requested() => {}
-            result => sole = result?.filter(|_| !is_list),
+        let conclusion = match job.run(&accepted, &mut totals, junit, output) {
+            Err(_) if is_list && interrupt::is_requested() => None,
+            result => result?,
+        };
+        finished += usize::from(conclusion.as_ref().is_some_and(Conclusion::has_done_all_work));
+        if !is_list {
+            sole = conclusion;
         }
     }
 
     // A single scenario has printed its own conclusion.
     let is_printed = sole.is_some();
     let mut conclusion = sole.unwrap_or_else(|| totals.list.conclude(context.loss_warning()));
-    if is_list && interrupt::is_requested() {
-        conclusion.interrupt(&format!("in scenario {begun} of {}", subjects.len()));
+    if is_list && finished < subjects.len() {
+        conclusion.interrupt(&format!("in scenario {} of {}", finished + 1, subjects.len()));
     }
     match args.format {
         Format::Json => context.print_json(totals.document(&conclusion), output)?,

@@ -53,8 +53,8 @@ impl Observed<'_> {
 }
 
 impl ScenarioJob<'_> {
-    /// Runs and prints the scenario, and adds it to the totals and to the JUnit report. From its first failure
-    /// on, a signal only ends the remaining work. Returns `None` if a signal has left it without a result.
+    /// Runs and prints the scenario, and adds it to the totals and to the JUnit report. From its first
+    /// failure on, a signal only ends the remaining work. Returns `None` if that leaves it without a result.
     pub(super) fn run(
         &self,
         accepted: &Accepted,
@@ -78,14 +78,14 @@ impl ScenarioJob<'_> {
         if conclusion.exit == Exit::Violation {
             interrupt::listen();
         }
-        let waits_for_list = self.is_list && (args.format == Format::Json || self.is_brief(output));
-        if let Some(outcome) = sweep.failures.first().filter(|_| waits_for_list) {
-            totals.announce_first(subject, outcome, output);
-        }
 
         if args.format == Format::Text && self.is_brief(output) {
             print_row(&sweep, output)?;
             totals.keep_examples(&sweep, output);
+        }
+        let waits_for_list = self.is_list && (args.format == Format::Json || self.is_brief(output));
+        if waits_for_list && let Some(outcome) = sweep.failures.first() {
+            totals.announce_first(subject, outcome, output);
         }
         totals.add(&sweep, &conclusion);
 

@@ -202,7 +202,7 @@ pub(super) fn print(
     }
 }
 
-/// Prints the verdict of a kind of failure whose JSON waits for a shrink.
+/// Prints the verdict to standard error if a shrink will delay the JSON report.
 #[expect(clippy::unnecessary_wraps, reason = "it takes the place of `print`")]
 pub(super) fn announce(
     part: Part,
