@@ -73,7 +73,8 @@ fn a_signal_after_the_verdict_leaves_the_capsule_the_reports_and_exit_code_1() {
 fn a_signal_during_a_shrink_leaves_the_json_report() {
     let directory = directory("json_after_verdict");
     let search = "fuzz --seed 1 --jobs 1 --mutation commit_goes_back --format json";
-    let (_, after, code) = interrupt_at("saved the whole run: ", "TERM", &directory, search);
+    let (before, after, code) = interrupt_at("saved the whole run: ", "TERM", &directory, search);
+    assert!(before.contains("FAIL commit_monotonic") && before.contains("\nreplay: "), "{before}");
     assert_eq!(code, Some(1), "{after}");
 
     let document = &after[after.find('{').expect("there is a document")..];

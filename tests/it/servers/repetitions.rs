@@ -64,6 +64,10 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
         assert_eq!(messages.matches("provisional verdict: the run with seed 0x1 violates ").count(), 1);
         let (provisional, _) = messages.split_once("replaying the run to confirm").expect("it is replayed");
         assert_omits(provisional, &["FAIL", "replay:"]);
+        // Only a report that waits for further work announces its confirmed failure.
+        let announced = usize::from(command.contains("--seeds"));
+        let counts = ["FAIL", "replay:"].map(|text| messages.matches(text).count());
+        assert_eq!(counts, [announced; 2], "{messages}");
         serde_json::from_slice::<serde_json::Value>(&output.stdout).unwrap();
     }
 }
