@@ -54,6 +54,17 @@ fn a_successor_gets_time_to_send_the_snapshot_that_a_follower_needs() {
 }
 
 #[test]
+fn the_drills_wait_for_snapshots_that_have_queued_up_on_a_slow_disk() {
+    let outcome = passes(
+        r#""nodes": 2, "members": { "voters": [0], "learners": [1] }, "raft": { "snapshot_after": 1 },
+        "storage": { "write": { "constant": "10ms" } },
+        "steps": [{ "until": "single_leader" }, { "propose": { "command": "x", "count": 200 } }],
+        "end": { "live": { "drills": ["catch_up"] } }"#,
+    );
+    assert_eq!(outcome.sentences(RunWarningKind::SkippedDrill), [""; 0]);
+}
+
+#[test]
 fn a_state_machine_that_is_slower_than_an_election_is_no_violation() {
     passes(&drill(
         "all",

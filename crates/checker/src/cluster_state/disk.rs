@@ -149,6 +149,10 @@ impl PendingWrites {
         Some(pending.rest.get_or_insert_default())
     }
 
+    pub(super) fn count(&self) -> usize {
+        self.writes.iter().filter(|pending| !pending.done).count()
+    }
+
     /// A write failed. Later writes do not count until the next recovery, even if they reach the disk: they
     /// follow a gap, so no node may rely on them.
     pub(super) fn fail(&mut self) {

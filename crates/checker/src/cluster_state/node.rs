@@ -278,6 +278,12 @@ impl NodeState {
         changed
     }
 
+    /// Returns the number of writes that the node has issued, and that are not durable yet.
+    #[must_use]
+    pub fn pending_writes(&self) -> usize {
+        self.pending.count()
+    }
+
     /// Marks a write as failed.
     pub(super) fn fail(&mut self) {
         self.pending.fail();

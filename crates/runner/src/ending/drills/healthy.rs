@@ -132,6 +132,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
 
         let mut cluster = Self { executor, members, leader, term, times, commands: 0 };
         cluster.remove_faults()?;
+        cluster.await_old_writes()?;
         Ok(cluster)
     }
 
@@ -171,6 +172,20 @@ impl<'r, 's> HealthyCluster<'r, 's> {
         // In place of heartbeats that were just dropped.
         driver.sim.timer(self.leader, crate::adapter::HEARTBEAT).fire();
         self.pass(self.times.round_trip.times(2))
+    }
+
+    /// Waits for the writes that have queued up on a slow disk. Nodes can agree and be quiet while they still
+    /// store old snapshots, and a drill's entry would wait behind those.
+    fn await_old_writes(&mut self) -> Result<(), Abort> {
+        for node in self.members.clone() {
+            let count = self.state(node).pending_writes();
+            if count > 0 {
+                // A round trip is enough for a snapshot and for the compaction that follows it.
+                let within = self.sim().disk_busy_for(node).plus(self.times.round_trip.times(count as u64));
+                self.wait(within, |sim| state_of(sim, node).pending_writes() == 0)?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the time for which a lost message may hold up the later ones: until TCP sends it again, or
