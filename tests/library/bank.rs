@@ -1,7 +1,7 @@
 //! The state machine of the manual.
 
 use crate::calls::{Begun, drawn};
-use crate::support::{assert_has, found, runner};
+use crate::support::{assert_has, fixed, found, runner};
 use seaworthy::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -100,6 +100,7 @@ fn payments() -> impl Strategy<Value = Payment> {
 }
 
 proptest! {
+    #![proptest_config(fixed(256))]
     #[test]
     #[ignore = "slow"]
     fn the_bank_is_linearizable(scenario in bank().search().commands(payments()).queries(0..3_usize)) {

@@ -1,7 +1,7 @@
 //! Replay lines on another build. The variable `FORBIDDEN` stands for the build: it names a node that must
 //! not lead. Another node moves that bug to other seeds, and without the variable the bug is fixed.
 
-use crate::support::{assert_has, folder, line, paste, runner};
+use crate::support::{assert_has, fixed, folder, line, paste, runner};
 use core::sync::atomic::{AtomicU64, Ordering};
 use seaworthy::prelude::*;
 use seaworthy_scenario::document;
@@ -72,7 +72,7 @@ fn a_file_passes() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(fixed(12))]
 
     #[test]
     fn a_cluster_of_proptest_passes(seed in seeds(), pause in 1..100_u64) {

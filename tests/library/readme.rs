@@ -1,5 +1,6 @@
 //! The first tests of the manual.
 
+use crate::support::fixed;
 use seaworthy::prelude::*;
 
 #[test]
@@ -17,6 +18,7 @@ fn an_isolated_leader_steps_down() {
 }
 
 proptest! {
+    #![proptest_config(fixed(256))]
     #[test]
     #[ignore = "slow"]
     fn raft_survives_random_faults(scenario in search()) {
@@ -42,6 +44,7 @@ fn production() -> Search {
 }
 
 proptest! {
+    #![proptest_config(fixed(256))]
     #[test]
     #[ignore = "slow"]
     fn any_snapshot_interval_is_safe(mut scenario in production(), entries in 1..20_u64) {

@@ -27,12 +27,12 @@ pub(crate) fn in_posix_form(mut message: String) -> String {
 
 /// Returns a runner with a fixed seed, and without a regression file.
 pub(crate) fn runner(cases: u32) -> TestRunner {
-    TestRunner::new(ProptestConfig {
-        cases,
-        rng_seed: RngSeed::Fixed(1),
-        failure_persistence: None,
-        ..Default::default()
-    })
+    TestRunner::new(fixed(cases))
+}
+
+/// Returns settings with which proptest draws the same cases each time.
+pub(crate) fn fixed(cases: u32) -> ProptestConfig {
+    ProptestConfig { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Default::default() }
 }
 
 /// Runs a search that must fail, and returns its message.

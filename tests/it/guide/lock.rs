@@ -1,5 +1,6 @@
 //! Tests another protocol: a server lends a lock to clients for 100 ms at a time.
 
+use crate::strategy::fixed;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use seaworthy::strategy::{Disturbance, HORIZON, fault_plan, play};
@@ -176,6 +177,7 @@ fn without_pauses() -> impl Strategy<Value = Vec<Disturbance>> {
 }
 
 proptest! {
+    #![proptest_config(fixed(256))]
     #[test]
     fn my_lock_has_one_holder(plan in without_pauses(), seed: u64) {
         let simulation = run_lock(&plan, seed, false);
@@ -185,7 +187,7 @@ proptest! {
 
 #[test]
 fn a_bug_in_the_lock_is_found_and_shrunk() {
-    let mut runner = TestRunner::new(crate::strategy::fixed(300));
+    let mut runner = TestRunner::new(fixed(300));
     let result = runner.run(&(without_pauses(), any::<u64>()), |(plan, seed)| {
         let simulation = run_lock(&plan, seed, true);
         prop_assert_eq!(&simulation.observer().violation, &None);

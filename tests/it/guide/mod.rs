@@ -6,6 +6,9 @@ mod voter;
 use std::fs;
 use std::path::Path;
 
+/// The lines that our tests need, and that the guides leave out.
+const NOT_SHOWN: [&str; 2] = [r#"#[ignore = "slow"]"#, "#![proptest_config(fixed(256))]"];
+
 /// All code in the guides is copied from programs that the tests compile and run.
 #[test]
 fn code_in_the_guides_is_tested() {
@@ -25,7 +28,7 @@ fn code_in_the_guides_is_tested() {
         ("docs/your-raft.md", small.map(read).join("\n"), 4),
     ] {
         let lines = programs.split_inclusive('\n');
-        let programs = String::from_iter(lines.filter(|line| line.trim() != r#"#[ignore = "slow"]"#));
+        let programs = String::from_iter(lines.filter(|line| !NOT_SHOWN.contains(&line.trim())));
         let guide = read(page);
         let blocks: Vec<&str> =
             guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();

@@ -1,5 +1,6 @@
 //! Checks a custom Raft node with the oracles. It implements only elections.
 
+use crate::strategy::fixed;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use seaworthy::oracles::Judge;
@@ -226,6 +227,7 @@ fn run_voters(plan: &[Disturbance], seed: u64, answers_early: bool) -> (Vec<Viol
 }
 
 proptest! {
+    #![proptest_config(fixed(256))]
     #[test]
     fn my_voters_elect_one_leader_a_term(plan in fault_plan(3, HORIZON), seed: u64) {
         prop_assert_eq!(run_voters(&plan, seed, false).0, []);
@@ -234,7 +236,7 @@ proptest! {
 
 #[test]
 fn early_answers_are_found() {
-    let mut runner = TestRunner::new(crate::strategy::fixed(300));
+    let mut runner = TestRunner::new(fixed(300));
     let result = runner.run(&(fault_plan(3, HORIZON), any::<u64>()), |(plan, seed)| {
         prop_assert_eq!(run_voters(&plan, seed, true).0, []);
         Ok(())

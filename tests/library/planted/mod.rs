@@ -6,7 +6,7 @@ mod locks;
 mod queue;
 mod store;
 
-use crate::support::runner;
+use crate::support::{fixed, runner};
 use bugs::{Bug, Subject};
 use seaworthy::prelude::*;
 use std::cell::Cell;
@@ -50,7 +50,7 @@ fn the_default_search_finds_each_bug() {
 }
 
 proptest! {
-    #![proptest_config(cases(32))]
+    #![proptest_config(fixed(32))]
 
     #[test]
     #[ignore = "slow"]

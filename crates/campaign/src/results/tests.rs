@@ -64,6 +64,12 @@ fn many_results() -> impl Strategy<Value = CampaignResults> {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig {
+        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
     #[test]
     fn merging_is_commutative_associative_and_idempotent(
         a in many_results(),
