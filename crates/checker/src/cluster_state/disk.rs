@@ -150,7 +150,7 @@ impl PendingWrites {
     }
 
     pub(super) fn count(&self) -> usize {
-        self.writes.iter().filter(|pending| !pending.done).count()
+        self.writes.len()
     }
 
     /// A write failed. Later writes do not count until the next recovery, even if they reach the disk: they

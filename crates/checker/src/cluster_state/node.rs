@@ -278,7 +278,7 @@ impl NodeState {
         changed
     }
 
-    /// Returns the number of writes that the node has issued, and that are not durable yet.
+    /// Returns the number of the node's writes, counted from the oldest one that is not durable yet.
     #[must_use]
     pub fn pending_writes(&self) -> usize {
         self.pending.count()
