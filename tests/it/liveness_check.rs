@@ -237,3 +237,16 @@ fn pending_calls_are_answered_during_the_liveness_check() {
     assert!(outcome.run_stats.calls > 3);
     assert_eq!(outcome.run_stats.calls, outcome.run_stats.answers, "every call has an answer");
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_time_limit_allows_for_snapshots_that_queue_up_on_a_slow_disk() {
+    let cluster = r#""raft": { "snapshot_after": 1 },
+        "storage": { "write": { "constant": "15ms" }, "notice": { "constant": "15ms" } }"#;
+    let work = r#"{ "sleep": "2s" }, { "propose": { "command": "x", "count": 4000 } }"#;
+
+    // The snapshots are pending when the check begins.
+    play(1, &format!(r#"{cluster}, "steps": [{work}, {{ "sleep": "200ms" }}]"#), 0);
+    // They follow later, and the requests wait behind them.
+    play(1, &format!(r#"{cluster}, "steps": [{work}], "end": {{ "live": {{ "each_request": true }} }}"#), 0);
+}

@@ -4,7 +4,7 @@ use super::Liveness;
 use super::heal::{delay_max, healed_disk, healed_link};
 use crate::driver::Driver;
 use crate::kind::running;
-use crate::observers::all_nodes;
+use crate::observers::{all_nodes, state_of};
 use seaworthy_scenario::{File, RaftOptions};
 use sim_core::Span;
 
@@ -22,7 +22,8 @@ impl Liveness<'_, '_> {
     /// - the time to apply each entry, if applying takes time;
     /// - for clients, the time until they give up, and the timeouts of four more requests.
     ///
-    /// If the calls that wait at one client can take more than half of that, the limit grows by the rest.
+    /// Calls can queue up at a client, and snapshots on a disk. If the longest queues of both kinds can take
+    /// more than half of that time, the limit grows by the rest.
     pub(super) fn budget(&self) -> Span {
         let longest = |span: fn(&RaftOptions) -> Span| {
             let spans = all_nodes(&self.driver.sim).map(|node| span(&self.driver.options_of(node.0)));
@@ -40,7 +41,7 @@ impl Liveness<'_, '_> {
             .times(2)
             .plus(gathered);
         let logs = all_nodes(&self.driver.sim).map(|node| {
-            let node = &self.driver.sim.observer().judge.cluster().nodes[node.index()];
+            let node = state_of(&self.driver.sim, node);
             [&node.log, &node.durable.log]
                 .map(|log| log.last_index() - log.base())
                 .into_iter()
@@ -64,9 +65,23 @@ impl Liveness<'_, '_> {
         let replication = round_trip.times(batches + snapshot_parts(self.driver));
         let usual = elections.plus(replication).plus(passing_on).plus(applying.times(entries)).plus(clients);
 
-        let queued =
+        let calls =
             self.driver.memory.clients.all().map(|client| self.driver.open_calls.longest(client)).max();
-        usual.max(Span::from_nanos(usual.nanos() / 2).plus(queued.unwrap_or_default()))
+        // A round trip is enough for a snapshot and for the compaction that follows it.
+        let writes = round_trip.times(self.longest_write_queue(entries));
+        let queued = calls.unwrap_or_default().plus(writes);
+        usual.max(Span::from_nanos(usual.nanos() / 2).plus(queued))
+    }
+
+    /// Returns the most writes that can wait at one node: those that are pending, and the snapshots that it
+    /// takes while it applies this many entries.
+    fn longest_write_queue(&self, entries: u64) -> u64 {
+        let queues = all_nodes(&self.driver.sim).map(|node| {
+            let pending = state_of(&self.driver.sim, node).pending_writes() as u64;
+            let interval = self.driver.options_of(node.0).snapshot_after;
+            pending + interval.map_or(0, |interval| entries / interval.max(1))
+        });
+        queues.max().unwrap_or(0)
     }
 
     /// Returns how long a leader must keep its leadership.

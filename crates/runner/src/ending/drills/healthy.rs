@@ -179,6 +179,7 @@ impl<'r, 's> HealthyCluster<'r, 's> {
     fn await_old_writes(&mut self) -> Result<(), Abort> {
         for node in self.members.clone() {
             let count = self.state(node).pending_writes();
+            // A wait would add a record even if nothing is pending.
             if count > 0 {
                 // A round trip is enough for a snapshot and for the compaction that follows it.
                 let within = self.sim().disk_busy_for(node).plus(self.times.round_trip.times(count as u64));
