@@ -26,7 +26,7 @@
 // | | command line | Rust test |
 // |---|---|---|
 // | `Plan::accepted` | the entries of the project file | none |
-// | `Plan::scope` | everything | what the test's search allows |
+// | `Plan::scope` | the chosen kinds of fault | what the test's search allows |
 // | `Plan::failures_max`, `counts_kinds` | several kinds of failure on a server | the first failure |
 // | `Plan::shrinks_in_time`, `stop` | `--time` includes the shrinking; Ctrl-C ends it cleanly | neither |
 // | `TimeLimit::overtime` | `Grace` | `FirstRun` |

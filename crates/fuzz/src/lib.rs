@@ -79,7 +79,7 @@ mod walk;
 pub use canary::{CANARY, CANARY_RUNS, canary, has_canary};
 pub use coverage::{Coverage, States};
 pub use explore::explored;
-pub use fault_kinds::{FaultKind, within_model};
+pub use fault_kinds::{FaultKind, FaultKinds, within_model};
 pub use plan::step_of;
 pub use portfolio::{draw, draw_by, draw_for};
 pub use scope::{OptionsChange, Scope, ScopeError};

@@ -29,8 +29,9 @@ pub use read::Reader;
 use core::num::NonZeroU8;
 use loose_ends::LooseEnds;
 use seaworthy_failure::SIM_VERSION;
-use seaworthy_fuzz::Tally;
+use seaworthy_failure::replay::Overrides;
 use seaworthy_fuzz::trials::Reach;
+use seaworthy_fuzz::{FaultKinds, Tally};
 use seaworthy_record::text::json::value_of;
 use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Scenario;
@@ -75,6 +76,9 @@ pub struct Campaign {
     /// Whether drawn scenarios stay within Raft's fault model. Results without this field have every fault.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub within_model: bool,
+    /// The only kinds of fault that are drawn, if the user has chosen any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub faults: Option<FaultKinds>,
     /// Whether waived properties fail a run too.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub check_anyway: bool,
@@ -116,6 +120,7 @@ impl Campaign {
             scenario,
             mutation,
             within_model: false,
+            faults: None,
             check_anyway: false,
             check_steps: false,
             strict: false,
@@ -156,6 +161,19 @@ impl Campaign {
         self.scenario.is_none() && !self.within_model
     }
 
+    /// Returns its changes to each scenario.
+    #[must_use]
+    pub fn overrides(&self) -> Overrides {
+        Overrides {
+            mutation: self.mutation.clone(),
+            beyond_model: self.is_beyond_model(),
+            faults: self.faults,
+            check_anyway: self.check_anyway,
+            check_steps: self.check_steps,
+            strict: self.strict,
+        }
+    }
+
     /// Returns whether another program ran the other campaign, as far as is known.
     #[must_use]
     pub fn is_of_another_build(&self, other: &Self) -> bool {
@@ -174,6 +192,7 @@ impl Campaign {
         let name = |campaign: &Self| {
             campaign.scenario.as_ref().map_or_else(|| "drawn".to_string(), |scenario| scenario.name.clone())
         };
+        let faults = |campaign: &Self| campaign.faults.map_or_else(|| "unset".into(), |it| it.to_string());
 
         let pairs = [
             ("sim_version", there.sim_version.to_string(), self.sim_version.to_string()),
@@ -185,6 +204,7 @@ impl Campaign {
             ("--strict", there.strict.to_string(), self.strict.to_string()),
             ("node", there.node().to_string(), self.node().to_string()),
             ("--beyond-model", there.is_beyond_model().to_string(), self.is_beyond_model().to_string()),
+            ("--faults", faults(there), faults(self)),
             ("runs in a chunk", there.runs_per_chunk().to_string(), self.runs_per_chunk().to_string()),
             ("--no-trials", (!there.has_trials).to_string(), (!self.has_trials).to_string()),
             ("scenario", name(there), name(self)),

@@ -23,6 +23,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use core::ops::Range;
 use core::str::FromStr;
 use seaworthy_failure::replay::Overrides;
+use seaworthy_fuzz::FaultKinds;
 use seaworthy_runner::{Unavailable, build};
 use seaworthy_scenario::Seed;
 use seaworthy_view::diff::SHOWN;
@@ -159,6 +160,12 @@ pub(crate) struct OverrideArgs {
     /// Let random scenarios lose and corrupt durable data, which Raft need not survive
     #[arg(long)]
     pub(crate) beyond_model: bool,
+    /// Draw only these kinds of fault, such as partitions,messages
+    ///
+    /// The kinds are partitions, messages, crashes, pauses, disks, clocks, membership, operations and
+    /// data_loss. `none` draws no fault.
+    #[arg(long, value_name = "KINDS", conflicts_with = "beyond_model")]
+    pub(crate) faults: Option<FaultKinds>,
     /// Keep all checks on after a fault that Raft need not survive, such as a wiped disk
     #[arg(long)]
     pub(crate) check_anyway: bool,
@@ -172,7 +179,8 @@ pub(crate) struct OverrideArgs {
 
 impl OverrideArgs {
     pub(crate) const fn is_used(&self) -> bool {
-        self.mutation.is_some() || self.beyond_model || self.check_anyway || self.check_steps || self.strict
+        let changes_faults = self.beyond_model || self.faults.is_some();
+        self.mutation.is_some() || changes_faults || self.check_anyway || self.check_steps || self.strict
     }
 
     /// Returns why an option cannot apply to a random scenario, or to a written one.
@@ -184,6 +192,9 @@ impl OverrideArgs {
             false if self.beyond_model => {
                 Some("--beyond-model needs random scenarios: a file has its own faults")
             }
+            false if self.faults.is_some() => {
+                Some("--faults needs random scenarios: a file has its own faults")
+            }
             _ => None,
         }
     }
@@ -192,6 +203,7 @@ impl OverrideArgs {
         Overrides {
             mutation: self.mutation.clone(),
             beyond_model: self.beyond_model,
+            faults: self.faults,
             check_anyway: self.check_anyway,
             check_steps: self.check_steps,
             strict: self.strict,

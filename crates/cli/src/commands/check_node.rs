@@ -144,6 +144,12 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         let is_skipped = args.skip.iter().any(|name| name == step.name);
         let mut verdict = if is_skipped {
             Verdict::Skipped("left out by --skip".into())
+        } else if let Some(kind) = nodes.project.faults.and_then(|faults| check.missing_fault(step, faults)) {
+            Verdict::Skipped(format!(
+                "{} leaves out the faults of the kind `{}`",
+                nodes.project.name(),
+                kind.name()
+            ))
         } else {
             check.take(step, &replay, &programs)?
         };

@@ -7,8 +7,8 @@ use crate::conclusion::campaign::{self, CampaignConclusion, Extent, Measured, Se
 use crate::context::{Context, replay_by_repeating, replay_by_seed};
 use crate::failures::kind::Examination;
 use crate::failures::provisional::{Announcer, Saving};
-use crate::input::files;
 use crate::input::results::{self, Baseline};
+use crate::input::{files, subject};
 use crate::nodes::Nodes;
 use crate::reports::campaign::report;
 use crate::reports::junit;
@@ -26,7 +26,7 @@ use seaworthy_campaign::{
 };
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::words::shown;
-use seaworthy_fuzz::{Scope, Strategy};
+use seaworthy_fuzz::Strategy;
 use seaworthy_node::Implementation;
 use seaworthy_runner::{IS_OPTIMISED, build};
 use seaworthy_scenario::{Scenario, Seed};
@@ -98,7 +98,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let plan = Plan {
         campaign: &campaign,
         node: node.as_ref().map(Implementation::declaration),
-        scope: &Scope::default(),
+        scope: &campaign.overrides().scope(args.strategy),
         seeds,
         shard,
         bound,
@@ -327,6 +327,7 @@ fn define(
     Ok(Campaign {
         implementation,
         within_model: scenario.is_none() && !args.overrides.beyond_model,
+        faults: if scenario.is_none() { nodes.faults(&args.overrides) } else { None },
         check_anyway: args.overrides.check_anyway,
         check_steps: args.overrides.check_steps,
         strict: args.overrides.strict,
@@ -350,8 +351,9 @@ fn set_pace(campaign: &mut Campaign, seeds: Seeds, args: &Fuzz) -> Result<Span, 
     Ok(SERVER_TIME_DEFAULT)
 }
 
-/// Checks that the node has the injected bug, and allows the strategy.
+/// Checks that the node has the injected bug, and that the node and the faults allow the strategy.
 fn check_first_run(campaign: &Campaign, strategy: Strategy, seed: u64) -> Result<(), Failure> {
+    subject::check_faults(&campaign.overrides(), strategy)?;
     let (first, _) = scenario_of(campaign, strategy, seed);
     build::mutation(&first)?;
     if strategy == Strategy::Explore && !build::abilities(&first).can_be_explored() {

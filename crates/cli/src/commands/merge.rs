@@ -57,6 +57,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
 
     let strategy: Strategy =
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
+    crate::input::subject::check_faults(&campaign.overrides(), strategy)?;
     let nodes = Nodes::new(&args.node, context, output)?;
     nodes.check_recorded(first_file, campaign.implementation.as_deref())?;
     let accepted = || campaign::accepted(campaign, &nodes, &args.report).within_rates(&merged);

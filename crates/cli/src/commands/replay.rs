@@ -62,8 +62,8 @@ pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Res
             || args.overrides.is_used() =>
         {
             usage(
-                "--scenario, --strategy, --digest, --beyond-model, --check-steps, --mutation, --check-anyway \
-                 and --strict need a seed: a capsule has its own",
+                "--scenario, --strategy, --digest, --faults, --beyond-model, --check-steps, --mutation, \
+                 --check-anyway and --strict need a seed: a capsule has its own",
             )
         }
         SeedOrCapsule::Capsule(path) => replay_capsule(path, args, context, output),

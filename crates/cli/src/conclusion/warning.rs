@@ -17,6 +17,8 @@ pub(crate) enum Warning {
     OfFiles { line: String, severity: Severity },
     /// The names of the properties that no run has exercised.
     NeverChecked(String),
+    /// The names of the usual kinds of fault that the user has left out of a search.
+    FaultsLeftOut(Vec<&'static str>),
     /// The clients got too few answers for the checks to see much.
     FewAnswers(String),
     /// A search has drawn an operation many times, and no call of it has succeeded.
@@ -85,8 +87,9 @@ impl Warning {
             // Faults keep a correct server from answering, and the liveness check still demands service.
             Self::FewAnswers(_) => Class::Legal,
 
-            // The user has limited the runs or their time. The extent of a campaign says if any are lacking.
+            // The user has limited the runs, their faults or their time. The extent of a campaign says if any are lacking.
             Self::NeverChecked(_)
+            | Self::FaultsLeftOut(_)
             | Self::MissedSizes(_)
             | Self::Abandoned { .. }
             | Self::MissingRuns(_)
@@ -122,6 +125,7 @@ impl Warning {
             Self::OfResults(_)
             | Self::Accepted(_)
             | Self::UnusedEntry(_)
+            | Self::FaultsLeftOut(_)
             | Self::MissingRuns(_)
             | Self::OtherVersion(_) => Severity::Serious,
             Self::NeverChecked(_) | Self::NearestMatch(_) => Severity::Minor,
@@ -163,6 +167,9 @@ impl fmt::Display for Warning {
             | Self::WeakEntry(line)
             | Self::LostProcess(line) => f.write_str(line),
             Self::NeverChecked(names) => write!(f, "no run had anything to check for {names}"),
+            Self::FaultsLeftOut(names) => {
+                write!(f, "these kinds of fault were left out: {}", names.join(", "))
+            }
             Self::MostlyAccepted => f.write_str(
                 "warning: most runs end in an accepted failure, and check nothing after it: fix or avoid the \
                  most frequent",

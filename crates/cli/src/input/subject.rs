@@ -10,10 +10,10 @@ use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Answer, Capsule};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_failure::replay::Subject;
+use seaworthy_failure::replay::{Overrides, Subject};
 use seaworthy_failure::report::Replay;
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_fuzz::{self as fuzz, Strategy};
+use seaworthy_fuzz::{self as fuzz, ScopeError, Strategy};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::text::escaped;
 use seaworthy_runner::Limits;
@@ -134,6 +134,7 @@ pub(crate) fn of_scenario(
         scenario: path.map(Path::to_path_buf),
         mutation: overrides.mutation.clone(),
         beyond_model: overrides.beyond_model && path.is_none(),
+        faults: overrides.faults,
         check_anyway: overrides.check_anyway,
         check_steps: overrides.check_steps,
         strict: overrides.strict,
@@ -161,8 +162,10 @@ pub(crate) fn of_seed(
     }
 
     let strategy = strategy.unwrap_or_default();
-    let scenario = fuzz::draw_for(strategy, seed, nodes.declaration()?);
-    let mut scenario = overrides.to_overrides().complete(scenario, strategy, seed);
+    let overrides = &OverrideArgs { faults: nodes.faults(overrides), ..overrides.clone() };
+    let changes = overrides.to_overrides();
+    check_faults(&changes, strategy)?;
+    let mut scenario = changes.draw(strategy, seed, Some(nodes.declaration()?));
     if let Some(trial) = trial {
         scenario =
             trial.scenario(scenario, nodes.declaration()?).or_else(|error| usage(&error.to_string()))?;
@@ -171,6 +174,17 @@ pub(crate) fn of_seed(
     let drawn = of_scenario(None, scenario, overrides, nodes);
     let limits = fuzz::limits_for(nodes.declaration()?);
     Ok(Subject { seed, limits, replay: Replay { strategy, trial: trial.cloned(), ..drawn.replay }, ..drawn })
+}
+
+/// Fails if a strategy needs a kind of fault that is left out.
+pub(crate) fn check_faults(overrides: &Overrides, strategy: Strategy) -> Result<(), Failure> {
+    match overrides.scope(strategy).check() {
+        Ok(()) => Ok(()),
+        Err(ScopeError::StrategyNeedsFault { kind, .. }) => {
+            usage(&format!("--strategy {strategy} needs `{}` among the kinds of fault", kind.name()))
+        }
+        Err(other) => usage(&other.to_string()),
+    }
 }
 
 /// Returns the run of a replay line. A line of a version without `--beyond-model` means those faults, and
@@ -182,7 +196,7 @@ pub(crate) fn of_line(
 ) -> Result<Subject, Failure> {
     let subject = open(overrides)?;
     let Some(digest) = digest else { return Ok(subject) };
-    if subject.replay.scenario.is_some() {
+    if subject.replay.scenario.is_some() || overrides.faults.is_some() {
         return Ok(subject);
     }
 

@@ -28,6 +28,7 @@ use advice::{Interface, Mistake};
 use evidence::{Evidence, ObservedMistake};
 use remedy::Remedy;
 use seaworthy_failure::report::Replay;
+use seaworthy_fuzz::{FaultKind, FaultKinds};
 use seaworthy_node::{BUILTIN, Declaration, Implementation, ServerOffer};
 use seaworthy_outcome::{Outcome, RunWarningKind};
 use seaworthy_process::Program;
@@ -66,6 +67,17 @@ impl<'a> Check<'a> {
         match self {
             Self::Adapter(node) => steps::all().filter(|step| step.applies_to(node.declaration())).collect(),
             Self::Server(node, _) => server::steps(node).collect(),
+        }
+    }
+
+    /// Returns a kind of fault that a step needs, and that is not among `faults`.
+    pub(crate) fn missing_fault(self, step: &Step, faults: FaultKinds) -> Option<FaultKind> {
+        match self {
+            Self::Adapter(_) => faults.missing_for(&step.scenario().steps),
+            Self::Server(..) => {
+                let lacks_restarts = server::restarts(step) && !faults.contains(FaultKind::Crashes);
+                lacks_restarts.then_some(FaultKind::Crashes)
+            }
         }
     }
 

@@ -21,7 +21,7 @@ mod variants;
 pub(crate) use capsules::stored_files_advice;
 pub(super) use starting::{start, start_go, start_named, start_server_in};
 
-use crate::args::NodeArgs;
+use crate::args::{NodeArgs, OverrideArgs};
 use crate::context::{Context, Started};
 use crate::nodes::implied::Implied;
 use crate::nodes::project::{NamedNode, Project, Source};
@@ -32,6 +32,7 @@ use seaworthy_campaign::Accepted;
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::stored::{self, Fitted};
 use seaworthy_failure::words::shown;
+use seaworthy_fuzz::FaultKinds;
 use seaworthy_node::{BUILTIN, Declaration, Implementation};
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::escaped;
@@ -328,6 +329,15 @@ impl<'a> Nodes<'a> {
             names.extend(self.short_name.get().map(String::as_str));
         }
         self.project.accepted(&names, scenario, has_bug)
+    }
+
+    /// Returns the only kinds of fault to draw. A replay line names its own, whatever the project file says.
+    pub(crate) fn faults(&self, args: &OverrideArgs) -> Option<FaultKinds> {
+        if args.beyond_model || self.is_replay_line {
+            args.faults
+        } else {
+            args.faults.or(self.project.faults)
+        }
     }
 
     /// Starts the implied node if a file needs a node that is not running. Fails if it needs another one that

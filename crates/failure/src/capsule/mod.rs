@@ -43,6 +43,7 @@ use crate::shrink::{
 };
 use basis::Basis;
 use schedule::Rerun;
+use seaworthy_fuzz::FaultKinds;
 use seaworthy_outcome::{LoadedFiles, Outcome};
 use seaworthy_record::text::json::indented;
 use seaworthy_record::violation::{Signature, Violation};
@@ -80,6 +81,9 @@ pub struct Capsule {
     /// another Raft strict, as they were in versions without notes.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub lenient: bool,
+    /// The only kinds of fault that its search has drawn. The search for its impact keeps to them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub faults: Option<FaultKinds>,
     /// The first violation.
     pub violation: Violation,
     /// The violation without the parts that differ between runs.
@@ -169,6 +173,7 @@ impl Capsule {
             events_max: limits.events_max,
             origin: Some(Origin::clone(&scenario.origin)),
             lenient: scenario.implementation.is_some() && !scenario.strict,
+            faults: None,
             violation: violation.clone(),
             signature: violation.signature(),
             digest: Fingerprint::of(outcome),

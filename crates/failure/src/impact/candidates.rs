@@ -46,16 +46,18 @@ impl<'a> Candidates<'a> {
                 Some(node) => draw_for(Strategy::Portfolio, seed, node),
                 None => draw_by(Strategy::Portfolio, seed),
             };
-            return self.watched(Scenario { end: stop(), ..scenario.seeded(Seed(seed)) });
+            return self.watched(self.narrowed(Scenario { end: stop(), ..scenario.seeded(Seed(seed)) }));
         }
         let cluster = self.calm_cluster(&mut draws).seeded(Seed(seed));
         let steps = Rounds::new(&cluster, draws).on_new_cluster();
-        self.fitted(cluster.steps(steps))
+        self.fitted(self.narrowed(cluster.steps(steps)))
     }
 
     /// Returns a scenario with more steps. `start` ends where `culprit` breaks a rule.
     pub(super) fn continued(&mut self, start: &Scenario, culprit: Option<ProcessId>) -> Scenario {
         let steps = Rounds::new(start, self.next_draws()).after_breach(culprit);
+        // The steps of `start` all stay, because they also spell out ordinary deliveries and timers.
+        let steps = self.narrowed(Scenario::new("rounds", start.nodes).steps(steps)).steps;
         self.fitted(Scenario { end: stop(), ..start.clone() }.steps(steps))
     }
 
@@ -80,6 +82,14 @@ impl<'a> Candidates<'a> {
             end: stop(),
             ..Scenario::new("harm", *draws.pick(&[3, 3, 3, 5]))
         }
+    }
+
+    /// Removes the faults that the user has left out.
+    fn narrowed(&self, mut scenario: Scenario) -> Scenario {
+        if let Some(faults) = self.capsule.faults {
+            faults.narrow(&mut scenario);
+        }
+        scenario
     }
 
     /// Removes what the node cannot do.

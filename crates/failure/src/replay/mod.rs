@@ -13,8 +13,8 @@ use crate::determinism::Nondeterminism;
 use crate::fingerprint::Fingerprint;
 use crate::recordings::Recordings;
 use crate::report::Replay;
-use seaworthy_fuzz as fuzz;
-use seaworthy_fuzz::Strategy;
+use seaworthy_fuzz::{FaultKind, FaultKinds, Scope, Strategy};
+use seaworthy_node::Declaration;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::violation::Property;
 use seaworthy_runner as execute;
@@ -28,6 +28,8 @@ pub struct Overrides {
     pub mutation: Option<String>,
     /// Whether faults outside Raft's model are drawn.
     pub beyond_model: bool,
+    /// The only kinds of fault that are drawn.
+    pub faults: Option<FaultKinds>,
     /// Whether waived properties are checked too.
     pub check_anyway: bool,
     /// Whether to turn on the scenario's `check_steps`.
@@ -49,14 +51,27 @@ impl Overrides {
         scenario.check_steps |= self.check_steps;
     }
 
-    /// Returns the changed scenario that a search draws from a seed, given the `drawn` one.
-    pub fn complete(&self, mut drawn: Scenario, strategy: Strategy, seed: u64) -> Scenario {
-        if !self.beyond_model {
-            drawn = fuzz::within_model(drawn);
-        }
+    /// Returns what a search with these options draws.
+    pub fn scope(&self, strategy: Strategy) -> Scope {
+        let faults = if self.beyond_model {
+            Some(FaultKind::ALL.to_vec())
+        } else {
+            self.faults.map(FaultKinds::to_vec)
+        };
+        Scope { strategy, faults, ..Scope::default() }
+    }
+
+    /// Returns the changed scenario that a search draws from a seed, for the built-in node or for `node`.
+    ///
+    /// # Panics
+    ///
+    /// Unless [`Scope::check`] accepts the scope.
+    pub fn draw(&self, strategy: Strategy, seed: u64, node: Option<&Declaration>) -> Scenario {
+        let scope = self.scope(strategy);
+        let mut drawn = scope.draw(seed, node).expect("the faults suit the strategy");
         // First, so that a strategy that explores the scenario meets the injected bug.
         self.apply(&mut drawn);
-        fuzz::explored(strategy, seed, drawn)
+        scope.explored(seed, drawn)
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::shell::{Shell, quoted};
 use crate::fingerprint::Fingerprint;
-use seaworthy_fuzz::Strategy;
 use seaworthy_fuzz::trials::Trial;
+use seaworthy_fuzz::{FaultKinds, Strategy};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::violation::Violation;
 use seaworthy_scenario::Seed;
@@ -77,6 +77,8 @@ pub struct Replay {
     pub mutation: Option<String>,
     /// Whether the command line has `--beyond-model`.
     pub beyond_model: bool,
+    /// The kinds of fault that the command line or the project file has chosen.
+    pub faults: Option<FaultKinds>,
     /// Whether the command line has `--check-anyway`.
     pub check_anyway: bool,
     /// Whether the command line has `--check-steps`.
@@ -135,6 +137,7 @@ impl Replay {
         if self.capsule.is_none() {
             words.extend(self.mutation.iter().flat_map(|bug| ["--mutation".to_string(), bug.clone()]));
             words.extend(self.beyond_model.then(|| "--beyond-model".to_string()));
+            words.extend(self.faults.iter().flat_map(|kinds| ["--faults".to_string(), kinds.to_string()]));
             words.extend(self.check_anyway.then(|| "--check-anyway".to_string()));
             words.extend(self.check_steps.then(|| "--check-steps".to_string()));
             words.extend(self.strict.then(|| "--strict".to_string()));

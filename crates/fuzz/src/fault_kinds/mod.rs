@@ -1,9 +1,11 @@
 //! The kinds of fault, and which of them each step, trigger, reaction, drill and strategy needs.
 
 mod retain;
+mod set;
 
 pub use retain::within_model;
 pub(crate) use retain::{retain, retain_within_model};
+pub use set::FaultKinds;
 
 use crate::Strategy;
 use FaultKind::{Clocks, Crashes, DataLoss, Disks, Membership, Messages, Operations, Partitions, Pauses};
@@ -45,6 +47,22 @@ impl FaultKind {
     /// Every kind.
     pub const ALL: [Self; 9] =
         [Partitions, Messages, Crashes, Pauses, Disks, Clocks, Membership, Operations, DataLoss];
+
+    /// Returns its name on the command line and in files.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Partitions => "partitions",
+            Messages => "messages",
+            Crashes => "crashes",
+            Pauses => "pauses",
+            Disks => "disks",
+            Clocks => "clocks",
+            Membership => "membership",
+            Operations => "operations",
+            DataLoss => "data_loss",
+        }
+    }
 
     /// Returns whether a step itself causes or undoes a fault.
     #[doc(hidden)]

@@ -120,7 +120,11 @@ impl Scope {
     }
 
     /// Finds the mistakes that need no draw.
-    fn check(&self) -> Result<(), ScopeError> {
+    ///
+    /// # Errors
+    ///
+    /// If its parts contradict each other.
+    pub fn check(&self) -> Result<(), ScopeError> {
         if self.nodes.as_ref().is_some_and(Vec::is_empty) {
             return Err(ScopeError::NoClusterSize);
         }

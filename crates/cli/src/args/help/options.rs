@@ -33,7 +33,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
     ),
     (
         "Faults and checks",
-        &["mutation", "beyond-model", "check-anyway", "check-steps", "strict", "no-accept"],
+        &["mutation", "faults", "beyond-model", "check-anyway", "check-steps", "strict", "no-accept"],
     ),
     ("Output", &["view", "format", "junit", "output", "svg", "export", "capsules", "cover-profile"]),
     ("Saved scorecards", &["load", "no-run", "label"]),
@@ -88,7 +88,7 @@ pub(super) fn laid_out(mut option: Arg, command: &str, edition: Edition) -> Arg 
         _ => {}
     }
     // These commands read an option only to say why it does not apply.
-    let is_refused = matches!((command, long), ("run", "beyond-model") | ("regress", "use-files"));
+    let is_refused = matches!((command, long), ("run", "beyond-model" | "faults") | ("regress", "use-files"));
     if is_refused || !is_offered(long, edition) {
         return option.hide(true);
     }

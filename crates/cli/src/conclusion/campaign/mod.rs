@@ -27,7 +27,7 @@ use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::undecided::why_undecided;
-use seaworthy_fuzz::{Strategy, Tally};
+use seaworthy_fuzz::{FaultKinds, Strategy, Tally};
 use seaworthy_outcome::{RunWarningKind, WarningSum, some_names};
 use seaworthy_record::record::Recognition;
 use seaworthy_scenario::Scenario;
@@ -177,6 +177,12 @@ impl<'a> CampaignConclusion<'a> {
         );
         warnings.extend(lost.map(Warning::LostProcess));
 
+        if kinds.is_empty()
+            && let Some(names) = results.campaign().faults.map(FaultKinds::left_out)
+            && !names.is_empty()
+        {
+            warnings.push(Warning::FaultsLeftOut(names));
+        }
         // The few runs before a failure are not expected to check everything.
         let unchecked = some_names(tally.never_checked());
         if kinds.is_empty() && results.runs() > 0 && !unchecked.is_empty() {
@@ -306,6 +312,7 @@ pub(crate) fn replay_of(
         trial: None,
         mutation: campaign.mutation.clone(),
         beyond_model: campaign.is_beyond_model(),
+        faults: campaign.faults,
         check_anyway: campaign.check_anyway,
         check_steps: campaign.check_steps,
         strict: campaign.strict,

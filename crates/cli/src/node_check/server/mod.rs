@@ -97,6 +97,11 @@ pub(super) fn steps(node: &Declaration) -> impl Iterator<Item = &'static Step> {
     })
 }
 
+/// Returns whether a step restarts the nodes.
+pub(super) fn restarts(step: &Step) -> bool {
+    step.steps == RESTART
+}
+
 /// Reports the settings or the bugs that change nothing, if the step is about those.
 fn idle_report(step: &Step, node: &Declaration) -> Option<Report> {
     let mistake = match step.name {

@@ -1,5 +1,5 @@
-//! The project file, `seaworthy.toml`: short names for commands, Go packages and servers, and the failures
-//! that the user accepts.
+//! The project file, `seaworthy.toml`: short names for commands, Go packages and servers, the kinds of
+//! fault to draw, and the failures that the user accepts.
 //!
 //! Finding and reading the file starts and builds no program. Only [`Nodes`](crate::nodes::Nodes) does,
 //! for `--node NAME` or for the only node of the file.
@@ -19,6 +19,7 @@ use search::{Nearest, Unread, UnreadReason, is_strangers_below, name_in, nearest
 use seaworthy_campaign::accepted::{Accepted, Finding};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
+use seaworthy_fuzz::FaultKinds;
 use seaworthy_node::BUILTIN;
 use seaworthy_record::text::diagnostics::FileError;
 use seaworthy_record::text::{escaped, file};
@@ -38,6 +39,8 @@ pub(crate) struct Project {
     pub(super) text: String,
     pub(crate) nodes: Vec<NamedNode>,
     findings: Vec<Finding>,
+    /// The only kinds of fault that the nodes must survive.
+    pub(crate) faults: Option<FaultKinds>,
     /// Whether the command line names the file.
     is_named: bool,
     /// The nearest file, if it is not read.
@@ -241,9 +244,9 @@ impl Project {
         self.path.is_some()
     }
 
-    /// Returns whether `--project` names a file without a node and without an entry.
+    /// Returns whether `--project` names a file that has no node, no entry and no faults.
     pub(super) const fn is_named_and_empty(&self) -> bool {
-        self.is_named && self.nodes.is_empty() && self.findings.is_empty()
+        self.is_named && self.nodes.is_empty() && self.findings.is_empty() && self.faults.is_none()
     }
 
     /// Returns the node of the first entry, unless an entry is for the built-in node.

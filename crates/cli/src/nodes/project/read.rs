@@ -8,6 +8,7 @@ use seaworthy_campaign::accepted::{Finding, Pattern};
 use seaworthy_campaign::evidence::{self, Demands, Event, OPTIONS};
 use seaworthy_campaign::results::EvidenceKind;
 use seaworthy_failure::words::shown;
+use seaworthy_fuzz::FaultKinds;
 use seaworthy_node::BUILTIN;
 use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_record::text::short;
@@ -32,6 +33,14 @@ toml_table! {
         // Each node is read by itself, because its keys decide its type.
         node: Ignored,
         accept: List<AcceptKeys>,
+        fuzz: FuzzKeys,
+    }
+}
+
+toml_table! {
+    /// The keys of `[fuzz]`.
+    struct FuzzKeys expects "`[fuzz]`", unknown unknown_key {
+        faults: List<String>,
     }
 }
 
@@ -71,9 +80,8 @@ toml_table! {
 
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
-    let (nodes, findings) =
-        contents(text).map_err(|error| located(path, text, error.place.span(), &error.message))?;
-    Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings, ..Project::default() })
+    let project = contents(text).map_err(|error| located(path, text, error.place.span(), &error.message))?;
+    Ok(Project { path: Some(path.into()), text: text.into(), ..project })
 }
 
 /// Gives an error its line and its column.
@@ -82,7 +90,7 @@ pub(super) fn located(path: &Path, text: &str, span: Range<usize>, message: &str
     FileError::new(vec![Problem::new(message, "", excerpt)], 0)
 }
 
-fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), ConfigError> {
+fn contents(text: &str) -> Result<Project, ConfigError> {
     let document = Document::parse(text)?;
     let keys: FileKeys = document.read()?;
     let sections = document.nodes()?;
@@ -94,7 +102,12 @@ fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), ConfigError> {
         let line = line_ends.partition_point(|end| *end < entry.place.span().start) + 1;
         add_findings(entry, line, &mut findings)?;
     }
-    Ok((nodes, findings))
+    let faults = keys.fuzz.and_then(|fuzz| fuzz.value.faults).map(|list| faults(&list)).transpose()?;
+    Ok(Project { nodes, findings, faults, ..Project::default() })
+}
+
+fn faults(list: &Located<List<String>>) -> Result<FaultKinds, ConfigError> {
+    FaultKinds::named(list.value.iter().map(|name| name.value.as_str())).map_err(|why| list.error(why))
 }
 
 fn node_name(written: &Text) -> Result<String, ConfigError> {

@@ -66,6 +66,7 @@ fn about(concluded: &CampaignConclusion<'_>) -> Value {
         "implementation": campaign.implementation,
         "node": campaign.node(),
         "beyond_model": campaign.is_beyond_model(),
+        "faults": campaign.faults,
         "runs_done": results.runs(),
         "trials_done": results.trials(),
         "moments": results.reach(),

@@ -66,6 +66,7 @@ pub(in crate::reports) fn report(concluded: &CampaignConclusion<'_>) -> Report {
         ("strategy", Some(campaign.strategy.clone())),
         ("implementation", Some(campaign.node().to_string())),
         ("beyond_model", campaign.is_beyond_model().then(|| true.to_string())),
+        ("faults", campaign.faults.map(|kinds| kinds.to_string())),
         ("mutation", campaign.mutation.clone()),
     ] {
         if let Some(value) = value {

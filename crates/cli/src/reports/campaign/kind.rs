@@ -10,8 +10,9 @@ use crate::terminal::output::{Output, print_result};
 use seaworthy_campaign::results::Campaign;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::capsule::stored_files;
-use seaworthy_failure::report::{self, Conditions};
+use seaworthy_failure::report::{self, Conditions, Replay};
 use seaworthy_failure::words::shown;
+use seaworthy_fuzz::{FaultKinds, Strategy};
 use seaworthy_outcome::Verdict;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Violation;
@@ -19,6 +20,9 @@ use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_view::Records;
 use serde_json::{Value, json};
 use std::io;
+
+/// A node without persistence fails in most runs with a restart, and so within this many.
+const RUNS_WITHOUT_PERSISTENCE: u64 = 10;
 
 impl FailureKind<'_> {
     /// Returns the logs and the steps of its run, if that has no verdict.
@@ -233,8 +237,32 @@ fn print_impact(
     for line in one.impact.iter().flat_map(impact::lines).chain(one.objections()) {
         output.line(&line)?;
     }
+    if let Some(advice) = advice_on_persistence(one, campaign) {
+        output.line(
+            "the failure follows a restart; if the node keeps nothing on its disk yet, leave crashes out:",
+        )?;
+        // The line is for copying, so it is never wrapped.
+        output.raw(format!("  {advice}\n").as_bytes())?;
+    }
     capsules::print_entry(one.entry(campaign.results), one.lacks_verdict(), one.accepted, output)?;
     output.offer(&one.inspection_lines)
+}
+
+/// Returns the search without crashes, if the first failure is one that a node without persistence would have.
+fn advice_on_persistence(one: &FailureKind<'_>, campaign: &CampaignConclusion<'_>) -> Option<String> {
+    let Campaign { implementation, scenario, mutation, faults, .. } = campaign.results.campaign();
+    let is_plain = implementation.is_some() && scenario.is_none() && mutation.is_none() && faults.is_none();
+    let is_first = campaign.kinds.first().is_some_and(|first| core::ptr::eq(first, one));
+    if !is_plain || !is_first || one.lacks_verdict() || one.group.all[0].run >= RUNS_WITHOUT_PERSISTENCE {
+        return None;
+    }
+
+    let whole = &one.replayed.as_ref()?.scenario;
+    let steps = &one.shrunk().map_or(whole, |reproduction| &reproduction.scenario).steps;
+    FaultKinds::WITHOUT_CRASHES.missing_for(steps)?;
+    let faults = Some(FaultKinds::WITHOUT_CRASHES);
+    let strategy = Strategy::default();
+    Some(Replay { faults, strategy, beyond_model: false, ..campaign.replay.clone() }.command("fuzz", None))
 }
 
 /// Prints what is wrong in the minimal reproduction, or without one in the whole run.

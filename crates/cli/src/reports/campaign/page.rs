@@ -99,7 +99,11 @@ fn headline(concluded: &CampaignConclusion<'_>) -> String {
 fn options(campaign: &Campaign) -> String {
     let seeds = if campaign.seeds.contains("..") { "Seeds" } else { "Campaign seed" };
     let bug = campaign.mutation.as_ref().map(|bug| format!(", injected bug {bug}")).unwrap_or_default();
-    let faults = if campaign.is_beyond_model() { ", faults beyond Raft's model" } else { "" };
+    let faults = match campaign.faults {
+        Some(kinds) => format!(", faults {kinds}"),
+        None if campaign.is_beyond_model() => ", faults beyond Raft's model".to_string(),
+        None => String::new(),
+    };
     format!("{seeds} {}, strategy {}{faults}{bug}.", campaign.seeds, campaign.strategy)
 }
 

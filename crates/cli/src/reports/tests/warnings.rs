@@ -35,6 +35,7 @@ fn examples() -> Vec<(Warning, &'static str)> {
         (of_files(Severity::Serious), "idle (2 files)"),
         (of_files(Severity::Minor), "idle (2 files)"),
         (Warning::NeverChecked("read_safety".into()), "no run had anything to check for read_safety"),
+        (Warning::FaultsLeftOut(vec!["crashes", "disks"]), "were left out: crashes, disks"),
         (Warning::FewAnswers("only a few were answered".into()), "only a few were answered"),
         (Warning::MissedSizes("no run had 5 nodes".into()), "no run had 5 nodes"),
         (Warning::UntestedOperation("no call of Join".into()), "no call of Join"),
