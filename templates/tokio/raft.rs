@@ -1,5 +1,6 @@
 //! A stand-in for your Raft library: figure 2 of the paper, on tokio. It knows nothing of Seaworthy.
 
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -24,19 +25,19 @@ pub(crate) struct Options {
     pub(crate) votes_for_any_log: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub(crate) term: u64,
     pub(crate) command: Option<Vec<u8>>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Request {
     Vote { term: u64, last_index: u64, last_term: u64 },
     Append { term: u64, prev_index: u64, prev_term: u64, entries: Vec<Entry>, commit: u64 },
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Reply {
     pub(crate) term: u64,
     pub(crate) is_success: bool,
@@ -76,6 +77,7 @@ pub(crate) struct Metrics {
     pub(crate) leader: Option<Id>,
 }
 
+#[derive(Debug)]
 pub(crate) enum WriteError {
     NotLeader(Option<Id>),
     /// The leader has stepped down before it could commit the command.

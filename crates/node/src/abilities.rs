@@ -15,6 +15,10 @@ pub struct Abilities {
     pub has_inferred_records: bool,
     /// It talks over its own connections, so its peers can tell a kill from a crash.
     pub has_sockets: bool,
+    /// Its adapter does not describe its messages.
+    pub hides_messages: bool,
+    /// Its adapter does not show its role, which is only inferred from what it writes and sends.
+    pub hides_roles: bool,
     /// To run or copy it costs so much that searches make few runs.
     pub is_costly: bool,
     /// Only its own clients see it. No record shows its terms, its log or its configuration.
@@ -33,7 +37,7 @@ pub struct Abilities {
     pub owns_state_machine: bool,
     /// It draws and runs its timers, so no step can hold, fire or pin them.
     pub owns_timers: bool,
-    /// It is an adapter of `seaworthy-tokio`. Its batch timer only wakes it up, mostly without an action.
+    /// It is an adapter of `seaworthy-tokio`. Its batch timer only wakes it up, often without an action.
     pub runs_on_tokio: bool,
     /// Its cluster takes so long to start that runs share one start: see [`Self::start_seed`].
     pub shares_starts: bool,

@@ -68,6 +68,7 @@
 //! | `implementation/`, `registry.rs` | a node with its types hidden; the nodes of this program, by name |
 //! | `postconditions.rs` | what an adapter demands of its library |
 //! | `server.rs`, `operations/` | what a server offers; the table of its client's operations |
+//! | `field_names.rs` | the usual names of the fields of Raft's messages |
 //! | `roles.rs` | the roles of a server's nodes |
 //! | `builtin/` | our own node behind the trait |
 //! | `guest/` | validates and completes the actions of other nodes, and adapts to their `conventions/` |
@@ -82,6 +83,8 @@ mod abilities;
 mod builtin;
 mod declaration;
 mod event;
+#[doc(hidden)]
+pub mod field_names;
 mod guest;
 mod host;
 mod implementation;

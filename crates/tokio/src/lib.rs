@@ -8,7 +8,8 @@
 //! |---|---|
 //! | [`Adapter`] | the trait that you implement: it starts your Raft, and passes requests and proposals to it |
 //! | [`Server`] | what your Raft's transport, storage and state machine call |
-//! | [`implementation`] | turns an adapter into a node for `seaworthy::main` or a test |
+//! | [`request_by_names`], [`reply_by_names`] | describe serde messages by the names of their fields |
+//! | [`implementation()`] | turns an adapter into a node for `seaworthy::main` or a test |
 //! | [`random`] | seeded random numbers for the library |
 //!
 //! Build with `--cfg tokio_unstable`, without which tokio takes no seed. Otherwise each run ends with an
@@ -18,8 +19,9 @@
 //!
 //! | path in `src/` | contents |
 //! |---|---|
-//! | `adapter/` | the trait |
+//! | `adapter/` | the trait, and the description of serde messages |
 //! | `adapter/server/` | calls, storage, and the reports that follow from them |
+//! | `implementation.rs`, `sight.rs` | declare what the adapter hides, which a trial run shows |
 //! | `node.rs`, `clock.rs` | turn the simulator's events into tasks, and its time into tokio's |
 //! | `runtime/` | runs tokio until it is idle; panics, endless loops and blocking tasks |
 
@@ -27,15 +29,18 @@
 
 mod adapter;
 mod clock;
+mod implementation;
 mod node;
 mod random;
 mod runtime;
+mod sight;
 #[cfg(test)]
 mod tests;
 
+pub use adapter::fields::{reply_by_names, request_by_names};
 pub use adapter::server::{NoReply, Server, Status, Written};
 pub use adapter::{Adapter, reply_facts};
-pub use node::implementation;
+pub use implementation::implementation;
 pub use random::random;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

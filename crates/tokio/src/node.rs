@@ -1,37 +1,23 @@
 //! An adapter as a node of the simulator: each event lets time pass, spawns or wakes a task, and runs the
 //! tasks until they are idle.
 
-use crate::adapter::server::Packet;
-use crate::clock::{Clock, Elapsed};
-use crate::runtime::{NO_FLAG, Runtime};
+use crate::adapter::server::{Body, Packet};
+use crate::clock::Clock;
+use crate::runtime::Runtime;
+use crate::sight::Sight;
 use crate::{Adapter, Server};
-use seaworthy_node::{
-    Convention, Declaration, Difference, Event, Host, Implementation, MessageFacts, Node, NodeId, Start,
-    Term, Timer,
-};
+use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term, Timer};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
-
-/// Creates an implementation whose nodes run the adapter `A`, each on a runtime of its own.
-///
-/// It adds what holds for every Raft on tokio to the declaration: [`Convention::LateAnswers`],
-/// [`Difference::OwnTimers`] and [`Difference::LateSends`].
-#[must_use]
-pub fn implementation<A: Adapter>(declaration: Declaration, settings: A::Settings) -> Implementation {
-    let declaration = declaration
-        .with_conventions([Convention::LateAnswers])
-        .with_differences([Difference::OwnTimers, Difference::LateSends])
-        .with_abilities(|abilities| abilities.runs_on_tokio = true);
-    let has_blocking_storage = declaration.follows(Convention::BlockingStorage);
-    let settings = Settings { adapter: Arc::new(settings), has_blocking_storage };
-
-    let implementation = Implementation::new::<TokioNode<A>>(declaration, settings);
-    if cfg!(tokio_unstable) { implementation } else { implementation.unable_to_run(NO_FLAG) }
-}
+use std::time::Duration;
 
 pub(crate) struct Settings<A: Adapter> {
     pub(crate) adapter: Arc<A::Settings>,
     pub(crate) has_blocking_storage: bool,
+    /// Whether the adapter does not show when an entry without a command is committed.
+    pub(crate) hides_empty_entries: bool,
+    /// Collects what the adapter shows, during its trial run.
+    pub(crate) sight: Option<Arc<Sight>>,
 }
 
 pub(crate) struct TokioNode<A: Adapter> {
@@ -54,18 +40,19 @@ impl<A: Adapter> Node for TokioNode<A> {
     type Settings = Settings<A>;
 
     fn start(settings: &Settings<A>, start: &Start, host: &mut impl Host<Packet<A>>) -> Self {
-        let server = Server::new(start, settings.has_blocking_storage);
+        let server = Server::new(start, settings);
         let adapter = Arc::new(OnceLock::new());
 
         // Both can hold wakers, which hold the runtime. Strong references here would never be dropped.
         let weak_server = server.downgrade();
         let weak_adapter = Arc::downgrade(&adapter);
-        let runtime = Runtime::new(start.seed, move || {
+        let after_poll = move |has_late_closure| {
             let status = weak_adapter.upgrade().and_then(|adapter| adapter.get().and_then(A::status));
             if let Some(server) = weak_server() {
-                server.end_poll(status);
+                server.end_poll(status, has_late_closure);
             }
-        });
+        };
+        let runtime = Runtime::new(start.seed, Arc::new(after_poll));
 
         let own_settings = Arc::clone(&settings.adapter);
         let own_server = server.clone();
@@ -76,35 +63,29 @@ impl<A: Adapter> Node for TokioNode<A> {
         });
 
         let inbox = Inbox { server, adapter, waiting: VecDeque::new() };
-        let mut node = Self { runtime, clock: Clock::new(start, host.now()), inbox };
-        node.runtime.run(Elapsed::default(), || {
+        let mut node = Self { runtime, clock: Clock::new(host.now()), inbox };
+        let sleep = node.runtime.run(Duration::ZERO, || {
             if let Some(task) = first_task.take() {
                 tokio::spawn(task);
             }
             node.inbox.dispatch()
         });
-        node.inbox.server.end_event(host);
-        host.set_timer(Timer::Batch, node.clock.delay());
+        node.end_event(sleep, host);
         node
     }
 
     fn handle(&mut self, event: Event<Packet<A>>, host: &mut impl Host<Packet<A>>) {
         let is_wake_up = matches!(event, Event::Timer(Timer::Batch));
-        let elapsed = if is_wake_up { self.clock.wake_up(host.now()) } else { self.clock.read(host.now()) };
+        let now = if is_wake_up { self.clock.wake_up(host.now()) } else { self.clock.read(host.now()) };
 
         let mut event = (!is_wake_up).then_some(event);
-        self.runtime.run(elapsed, || {
+        let sleep = self.runtime.run(now, || {
             if let Some(event) = event.take() {
                 self.inbox.take(event);
             }
             self.inbox.dispatch()
         });
-
-        // First, because blocking storage holds back whatever follows a write.
-        if is_wake_up {
-            host.set_timer(Timer::Batch, self.clock.delay());
-        }
-        self.inbox.server.end_event(host);
+        self.end_event(sleep, host);
     }
 
     fn leader(&self) -> Option<NodeId> {
@@ -112,14 +93,22 @@ impl<A: Adapter> Node for TokioNode<A> {
     }
 
     fn describe(packet: &Packet<A>) -> MessageFacts {
-        packet.facts()
+        packet.facts
     }
 
     fn set_term(packet: &mut Packet<A>, term: Term) {
-        match packet {
-            Packet::Request { request, .. } => A::set_term(request, term),
-            Packet::Reply { reply, .. } => A::set_reply_term(reply, term),
+        packet.set_term(term);
+    }
+}
+
+impl<A: Adapter> TokioNode<A> {
+    /// Performs the actions of an event. `sleep` is the time until the runtime's next timer.
+    fn end_event(&mut self, sleep: Option<Duration>, host: &mut impl Host<Packet<A>>) {
+        // First, because blocking storage holds back whatever follows a write.
+        if let Some(delay) = self.clock.plan(sleep) {
+            host.set_timer(Timer::Batch, delay);
         }
+        self.inbox.server.end_event(host);
     }
 }
 
@@ -132,9 +121,12 @@ impl<A: Adapter> Drop for TokioNode<A> {
 impl<A: Adapter> Inbox<A> {
     /// Wakes the task that waits for an event, or else keeps the event for the adapter.
     fn take(&mut self, event: Event<Packet<A>>) {
+        if let Event::Message { from, message } = &event {
+            self.server.note_arrival(*from, message);
+        }
         match event {
             Event::Durable(write) => self.server.finish_write(write),
-            Event::Message { from, message: Packet::Reply { call, reply, .. } } => {
+            Event::Message { from, message: Packet { body: Body::Reply { call, reply, .. }, .. } } => {
                 self.server.finish_call(from, call, reply);
             }
             event => self.waiting.push_back((self.server.event_number(), event)),
@@ -169,11 +161,10 @@ async fn pass_on<A: Adapter>(
     let adapter = adapter.get().expect("events wait for the start");
 
     match event {
-        Event::Message { from, message: Packet::Request { call, request } } => {
-            let facts = A::describe(&request);
-            server.note_request(from, facts);
+        Event::Message { from, message: Packet { body: Body::Request { call, request }, facts, sender } } => {
+            server.note_request(from, facts, sender.led);
             if let Some((call, reply)) = call.zip(adapter.serve(from, request).await) {
-                server.transmit(from, Packet::Reply { call, request: facts, reply });
+                server.transmit(from, Body::Reply { call, request: facts, reply });
             }
         }
         Event::Propose(command) => {

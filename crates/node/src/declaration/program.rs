@@ -73,6 +73,8 @@ impl Program {
         Abilities {
             can_stall: true,
             has_inferred_records: true,
+            hides_messages: false,
+            hides_roles: false,
             is_costly: true,
             is_opaque: self.server.is_some(),
             is_sensitive_to_edits: true,

@@ -1,7 +1,8 @@
 //! Hides the idle wake-ups of a node [on tokio](crate::Abilities::runs_on_tokio).
 //!
-//! Such a node sets [`Timer::Batch`] again and again to look for its own timers. With a record for each time,
-//! traces would show little else, and runs would reach their limit of events.
+//! Such a node sets [`Timer::Batch`] for each of its own timers, and a library may have one that fires every
+//! millisecond. With a record for each time, traces would show little else, and runs would reach their limit
+//! of events.
 
 use crate::{Action, Envelope, Host, Timer};
 

@@ -54,7 +54,7 @@ pub enum IdleReason {
     NotProposed(String),
     /// Its predicate names this key, which no call uses.
     UnknownKey(String),
-    /// Its predicate has this target, which matched no node.
+    /// It or its predicate has this target, which matched no node.
     NoNode(String),
     /// Its predicate is about this node, which was down.
     NodeDown(ProcessId),
@@ -142,6 +142,9 @@ impl fmt::Display for IdleStep {
                 write!(f, "names {}, which was not proposed before", literal(command))
             }
             IdleReason::UnknownKey(key) => write!(f, "names the key {}, which no call uses", literal(key)),
+            IdleReason::NoNode(target) if self.verb == "restart" => {
+                write!(f, "is about `{target}`, which matched no node: \"crashed\" names those that are down")
+            }
             IdleReason::NoNode(target) => write!(f, "is about `{target}`, which matched no node"),
             IdleReason::NodeDown(node) => {
                 write!(

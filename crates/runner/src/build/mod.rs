@@ -100,7 +100,8 @@ pub fn cluster<'w>(
     let mut sim = Simulation::new(&settings, configs, seed, observer);
     if let Some(allowance) = allowance {
         let for_events = allowance.for_events(scenario.nodes, value_size(scenario));
-        *sim.notebook_mut::<Notebook>().page_mut() = EventMeter::new(for_events);
+        let own_messages = crate::Limits::chosen_by(scenario).is_none().then_some(allowance);
+        *sim.notebook_mut::<Notebook>().page_mut() = EventMeter::new(for_events, own_messages);
     }
     if let Some(replicas) = test_code::replicas(scenario)? {
         *sim.notebook_mut() = SharedModel::with(Some(replicas));

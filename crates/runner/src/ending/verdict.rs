@@ -14,9 +14,9 @@ use seaworthy_outcome::{Outcome, ServerWarning, Verdict};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Facts, Hindrance, Property, Violation};
 use seaworthy_scenario::{Expect, Origin, Scenario};
-use sim_core::Stamp;
 use sim_core::program::Death;
 use sim_core::small_map::SmallMap;
+use sim_core::{DeathKind, Stamp};
 
 /// The warnings about each search that can give up.
 pub(super) const UNDECIDED_KEYS: &str = "the search for an order of the calls gave up";
@@ -42,8 +42,9 @@ pub(super) fn raise_own_panic(driver: &Driver<'_>) {
 
 /// Returns the finding that the run has no verdict, if a node has met a limit or a client has ended.
 pub(super) fn no_verdict(driver: &Driver<'_>) -> Option<Violation> {
+    let of_program = driver.sim.notebook::<Notebook>().and_then(|notebook| notebook.no_verdict.clone());
     let NoVerdictReason { process, what, is_misconfigured } =
-        driver.sim.notebook::<Notebook>()?.no_verdict.clone()?;
+        of_program.or_else(|| limit_of_adapter(driver))?;
     let is_node = process.0 < driver.scenario.nodes;
     let hindrance = match (is_misconfigured, is_node) {
         _ if what.contains(Death::HOST_CHANGED) => Hindrance::Host,
@@ -57,6 +58,20 @@ pub(super) fn no_verdict(driver: &Driver<'_>) -> Option<Violation> {
     let death = found.find(|it| it.node == Some(process) && it.death_kind().is_some());
     let stamp = death.map_or_else(|| driver.now(), |death| Stamp { number: death.record, at: death.at });
     Some(Violation::of(Facts::NoVerdict { hindrance, what }, stamp, is_node.then_some(process)))
+}
+
+/// Returns the limit of the simulator that has ended a node in this process, if any has.
+fn limit_of_adapter(driver: &Driver<'_>) -> Option<NoVerdictReason> {
+    driver.sim.observer().judge.violations().iter().find_map(|violation| {
+        match violation.facts.as_deref()? {
+            Facts::Panicked { message, death: Some(DeathKind::Unsupported), .. } => Some(NoVerdictReason {
+                process: violation.node?,
+                what: message.clone(),
+                is_misconfigured: false,
+            }),
+            _ => None,
+        }
+    })
 }
 
 /// Returns the same finding if a flood has ended the run. Its limit is too low to prove a livelock.

@@ -75,6 +75,7 @@ fn protocol(scenario: &Scenario, id: ProcessId, node: &Declaration, raft: &RaftO
     };
 
     let shown = match (node.abilities().has_inferred_records, node.shows_status()) {
+        (false, _) if node.abilities().hides_roles => Shown::Messages,
         (false, _) => Shown::State,
         (true, true) => Shown::Roles,
         (true, false) => Shown::Messages,

@@ -18,6 +18,7 @@
 
 mod abilities;
 mod blocks;
+mod hidden;
 mod labs;
 mod options;
 mod own;

@@ -6,7 +6,7 @@
 use crate::adapt::options::Weight;
 use crate::adapt::runner::{Runner, changed, on_builtin};
 use crate::adapt::steps::{self, Lack};
-use crate::adapt::{abilities, is_for, labs, lacking_features, options, roles};
+use crate::adapt::{abilities, hidden, is_for, labs, lacking_features, options, roles};
 use crate::{Scenario, Step};
 use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature};
 use seaworthy_record::text::escaped;
@@ -53,6 +53,12 @@ fn exclusion(scenario: &Scenario, node: &Declaration) -> Option<String> {
     let mut excluded = scenario.not_for.iter().filter_map(|name| name.parse::<Difference>().ok());
     if let Some(difference) = excluded.find(|difference| node.differs(*difference)) {
         return Some(format!("{name} {difference}"));
+    }
+
+    if !is_for(scenario, node)
+        && let Some(hides) = hidden::against(scenario, node)
+    {
+        return Some(format!("{name} {hides}"));
     }
 
     // To make such a node campaign, the host would put its clock forward, which breaks leases.

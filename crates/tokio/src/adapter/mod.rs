@@ -1,5 +1,6 @@
 //! The trait that connects a Raft library on tokio.
 
+pub(crate) mod fields;
 pub(crate) mod server;
 
 use core::convert::Infallible;
@@ -14,6 +15,8 @@ use server::{Server, Status};
 /// Implement the methods that return a future with `async fn`. Each call of one is a task of its own on the
 /// node's runtime, so it may wait as long as it needs. A panic in any task violates `no_panic`. A crash drops
 /// the adapter and all tasks.
+///
+/// Only `start`, `serve` and `propose` are required. Each further method switches on more checks.
 pub trait Adapter: Send + Sync + Sized + 'static {
     /// What one node sends to another. Use an `Arc` of it if it is not `Clone`.
     type Request: Clone + Debug + Send + Sync + 'static;
@@ -43,18 +46,25 @@ pub trait Adapter: Send + Sync + Sized + 'static {
     /// Returns what the Raft says about itself, or `None` if it cannot be asked now.
     ///
     /// This is called each time that a task yields, so it must be quick and must not wait. The status may lag
-    /// behind the Raft's messages and writes, because most roles are also inferred from those.
-    fn status(&self) -> Option<Status>;
+    /// behind the Raft's messages and writes, because most roles are also inferred from those. It may be
+    /// [partial](Status::UNKNOWN).
+    fn status(&self) -> Option<Status> {
+        None
+    }
 
-    /// Describes a request in the terms of the Raft paper, as [`Node::describe`] does.
-    fn describe(request: &Self::Request) -> MessageFacts;
+    /// Describes a request in the terms of the Raft paper, as [`Node::describe`] does. For a serde type, try
+    /// [`request_by_names`](crate::request_by_names). By default, requests are undescribed.
+    fn describe(request: &Self::Request) -> MessageFacts {
+        let _ = request;
+        MessageFacts::other("Request", 0)
+    }
 
-    /// Describes a reply, given the description of its request. [`reply_facts`] does that for most replies.
-    ///
-    /// Leave it out only if [`Adapter::serve`] never returns a reply.
+    /// Describes a reply, given the description of its request. [`reply_facts`] does that for most replies,
+    /// and [`reply_by_names`](crate::reply_by_names) for serde types. By default, replies are undescribed.
     fn describe_reply(request: MessageFacts, reply: &Self::Reply) -> MessageFacts {
         let _ = request;
-        panic!("the node replies with {reply:?}, but does not implement `Adapter::describe_reply`");
+        let _ = reply;
+        MessageFacts::other("Reply", 0)
     }
 
     /// Handles any other event, such as those of the [`Feature`]s that the node declares.

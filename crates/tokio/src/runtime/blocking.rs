@@ -1,17 +1,25 @@
-//! Runs the closures of `spawn_blocking` in a fixed order, and never at the same time as a task.
+//! Runs the closures of `spawn_blocking` in their order, and never at the same time as a task.
 //!
-//! tokio gets one thread for them, which ends when it has no work. A new thread waits until the task that has
-//! caused it yields, and the runtime then waits until that thread ends.
+//! tokio gets one thread for them, which ends when it has no work. The seed decides when a new thread begins:
+//! when the task that has caused it yields, or only when all tasks are idle. The runtime then waits until that
+//! thread ends.
+//!
+//! A further thread sleeps in a closure of ours. While any closure is unfinished, tokio does not advance its
+//! paused clock by itself, and names its next timer instead.
 
 use crate::lock;
 use crate::random::Source;
 use seaworthy_node::watchdog::{self, Errand, Inside, Scope, Thread};
-use sim_core::{DeathKind, PanicReport};
+use sim_core::{DeathKind, PanicReport, RandomStream};
 use std::cell::Cell;
 use std::panic::resume_unwind;
+use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Handle};
+
+/// The name of the thread that holds the clock.
+const HOLDER: &str = "clock of a node";
 
 /// The real time after which a sleeping closure is taken to wait for a task, which cannot run meanwhile. The
 /// watchdog limits one that computes.
@@ -26,11 +34,23 @@ thread_local! {
 enum Phase {
     #[default]
     NoThread,
+    /// A thread waits for the current task to yield.
     Waiting,
+    /// A thread waits for all tasks to be idle.
+    PutOff,
     Running,
-    Panicked(PanicReport),
+    /// The simulator has ended a closure, for example because it calls the host without end.
+    Raised(PanicReport),
     /// The node has crashed.
     Closed,
+}
+
+/// The thread that holds the clock.
+struct Holder {
+    /// Gets a message when its closure has begun.
+    begun: Option<Receiver<()>>,
+    /// Ends its closure when it is dropped.
+    _release: SyncSender<()>,
 }
 
 #[derive(Default)]
@@ -40,39 +60,75 @@ pub(super) struct BlockingTasks {
     /// The event in which the thread was started.
     errand: Mutex<Option<Errand>>,
     thread: Mutex<Option<Thread>>,
+    holder: Mutex<Option<Holder>>,
+    /// The last panic in a closure. tokio does not say whether the closure has caught it.
+    panic: Mutex<Option<PanicReport>>,
 }
 
 impl BlockingTasks {
     /// Takes control of the threads of the runtime that `builder` builds.
-    pub(super) fn attach(builder: &mut Builder, random: Source) -> Arc<Self> {
+    pub(super) fn attach(builder: &mut Builder, seed: u64, random: Source) -> Arc<Self> {
         let tasks = Arc::new(Self::default());
-        builder.max_blocking_threads(1).thread_keep_alive(Duration::ZERO);
+        builder.max_blocking_threads(2).thread_keep_alive(Duration::ZERO);
 
         // tokio asks for the name inside `spawn_blocking`, before it starts the thread.
         let spawning = Arc::clone(&tasks);
+        let draws = Mutex::new(RandomStream::new(seed, "closures", 0));
         builder.thread_name_fn(move || {
+            if lock(&spawning.holder).is_none() {
+                return HOLDER.into();
+            }
             *lock(&spawning.errand) = Some(Errand::current().without_limit_on_sleep());
-            spawning.enter(Phase::Waiting);
+            spawning.enter(if lock(&draws).coin() { Phase::PutOff } else { Phase::Waiting });
             "blocking tasks of a node".into()
         });
 
         let starting = Arc::clone(&tasks);
         builder.on_thread_start(move || {
-            random.install();
-            sim_core::mute_panics(true);
-            drop(starting.changed.wait_while(lock(&starting.phase), |phase| *phase == Phase::Waiting));
-            *lock(&starting.thread) = Some(Thread::current());
-            WATCH.set(lock(&starting.errand).take().as_ref().map(Errand::begin));
+            if !is_holder() {
+                random.install();
+                starting.begin_thread();
+            }
         });
-
         let stopping = Arc::clone(&tasks);
         builder.on_thread_stop(move || {
-            let panic =
-                sim_core::catch_panic(watchdog::check_host_calls).err().or_else(sim_core::take_last_panic);
-            WATCH.take();
-            stopping.enter(panic.map_or(Phase::NoThread, Phase::Panicked));
+            if !is_holder() {
+                stopping.end_thread();
+            }
         });
         tasks
+    }
+
+    /// Starts the thread that holds the clock. It must be the first one.
+    pub(super) fn hold_clock(&self, runtime: &Handle) {
+        let (begin, begun) = mpsc::sync_channel(1);
+        let (release, released) = mpsc::sync_channel(0);
+        runtime.spawn_blocking(move || {
+            _ = begin.send(());
+            _ = released.recv();
+        });
+        *lock(&self.holder) = Some(Holder { begun: Some(begun), _release: release });
+    }
+
+    fn begin_thread(&self) {
+        sim_core::mute_panics(true);
+        let waits = |phase: &mut Phase| matches!(phase, Phase::Waiting | Phase::PutOff);
+        drop(self.changed.wait_while(lock(&self.phase), waits));
+        *lock(&self.thread) = Some(Thread::current());
+        WATCH.set(lock(&self.errand).take().as_ref().map(Errand::begin));
+    }
+
+    fn end_thread(&self) {
+        let last = sim_core::take_last_panic();
+        // Only the simulator raises a panic with a kind.
+        let (raised, own) =
+            if last.as_ref().is_some_and(|it| it.kind.is_some()) { (last, None) } else { (None, last) };
+        let raised = sim_core::catch_panic(watchdog::check_host_calls).err().or(raised);
+        WATCH.take();
+        if own.is_some() {
+            *lock(&self.panic) = own;
+        }
+        self.enter(raised.map_or(Phase::NoThread, Phase::Raised));
     }
 
     fn enter(&self, next: Phase) {
@@ -83,24 +139,41 @@ impl BlockingTasks {
         self.changed.notify_all();
     }
 
-    /// Runs the closures that wait.
+    /// Returns whether closures wait until all tasks are idle.
+    pub(super) fn is_put_off(&self) -> bool {
+        *lock(&self.phase) == Phase::PutOff
+    }
+
+    /// Takes the last panic in a closure.
+    pub(super) fn take_panic(&self) -> Option<PanicReport> {
+        lock(&self.panic).take()
+    }
+
+    /// Runs the closures that wait, and returns whether there were any.
     ///
     /// # Panics
     ///
-    /// If one of them panics or does not return.
-    pub(super) fn finish(&self) {
-        if *lock(&self.phase) != Phase::Waiting {
-            return;
+    /// If one of them does not return.
+    pub(super) fn finish(&self) -> bool {
+        if !matches!(*lock(&self.phase), Phase::Waiting | Phase::PutOff) {
+            return false;
+        }
+
+        // The new thread would otherwise take the closure that holds the clock.
+        let begun = lock(&self.holder).as_mut().and_then(|holder| holder.begun.take());
+        if let Some(begun) = begun {
+            let _waiting = Errand::wait();
+            _ = begun.recv();
         }
 
         self.enter(Phase::Running);
         match self.await_thread() {
-            Phase::Panicked(report) => resume_unwind(Box::new(report)),
+            Phase::Raised(report) => resume_unwind(Box::new(report)),
             Phase::Running => DeathKind::Unsupported.raise(format!(
                 "a closure of `spawn_blocking` has not returned after {PATIENCE:?}: it must not wait for a \
                  task, because no task runs meanwhile"
             )),
-            Phase::NoThread | Phase::Waiting | Phase::Closed => {}
+            Phase::NoThread | Phase::Waiting | Phase::PutOff | Phase::Closed => true,
         }
     }
 
@@ -117,8 +190,14 @@ impl BlockingTasks {
         }
     }
 
-    /// Lets a thread that still waits end.
+    /// Lets the threads end.
     pub(super) fn close(&self) {
         self.enter(Phase::Closed);
+        lock(&self.holder).take();
     }
+}
+
+#[expect(clippy::disallowed_methods, reason = "the name is our own, and the same in each run")]
+fn is_holder() -> bool {
+    std::thread::current().name() == Some(HOLDER)
 }

@@ -3,23 +3,29 @@
 //! Must not know Raft.
 
 mod blocking;
+mod panics;
+#[cfg_attr(not(tokio_unstable), path = "no_flag.rs")]
+mod unstable;
 
-use crate::clock::Elapsed;
 use crate::random::Source;
 use blocking::BlockingTasks;
 use seaworthy_node::watchdog::{self, Errand};
 use sim_core::DeathKind;
 use std::panic::resume_unwind;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::task::{Context, Waker};
 use std::thread;
 use std::time::Duration;
 use tokio::runtime::{Builder, Handle};
-use tokio::sync::Notify;
-use tokio::time::{Instant, advance, sleep_until};
+use tokio::time::{Instant, advance};
+use unstable::EventLoop;
 
 /// The most polls of tasks for one event. More mean that the tasks never wait.
 const POLLS_MAX: u32 = 200_000;
+
+const RUNS: &str = "a runtime runs only before its shutdown";
 
 /// Why no node can run in a build without tokio's flag.
 pub(crate) const NO_FLAG: &str = "\
@@ -29,37 +35,39 @@ that package's directory
 if RUSTFLAGS, CARGO_ENCODED_RUSTFLAGS or the `rustflags` of a `[target]` table is set, Cargo ignores that \
 line: add the flag there too";
 
+/// What the runtime calls each time that a task yields or ends, and after the closures of `spawn_blocking`.
+/// Its argument says whether such a closure has been put off.
+type AfterPoll = Arc<dyn Fn(bool) + Send + Sync>;
+
 pub(crate) struct Runtime {
     /// `None` after the shutdown.
-    tokio: Option<tokio::runtime::Runtime>,
+    tokio: Option<EventLoop>,
     /// What tokio's clock showed at the start.
     origin: Instant,
-    /// Is notified when no task can go on.
-    idle: Arc<Notify>,
     polls: Arc<AtomicU32>,
+    after_poll: AfterPoll,
     blocking: Arc<BlockingTasks>,
     random: Source,
 }
 
 impl Runtime {
-    /// Creates a runtime that calls `after_poll` each time that a task yields or ends.
-    pub(crate) fn new(seed: u64, after_poll: impl Fn() + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(seed: u64, after_poll: AfterPoll) -> Self {
         let mut builder = Builder::new_current_thread();
         builder.enable_time().start_paused(true);
         let random = Source::new(seed);
-        let blocking = BlockingTasks::attach(&mut builder, random.clone());
-
-        let idle = Arc::new(Notify::new());
-        let parked = Arc::clone(&idle);
-        builder.on_thread_park(move || parked.notify_waiters());
+        let blocking = BlockingTasks::attach(&mut builder, seed, random.clone());
 
         let polls = Arc::new(AtomicU32::new(0));
         let counter = Arc::clone(&polls);
         let spawned = Arc::clone(&blocking);
-        set_unstable_options(&mut builder, seed, move || {
+        let hook = Arc::clone(&after_poll);
+        let tokio = unstable::build(builder, seed, move || {
             watchdog::check_host_calls();
-            spawned.finish();
-            after_poll();
+            let is_put_off = spawned.is_put_off();
+            if !is_put_off {
+                spawned.finish();
+            }
+            hook(is_put_off);
             if counter.fetch_add(1, Ordering::Relaxed) == POLLS_MAX {
                 DeathKind::Hang.raise(format!(
                     "endless or busy loop: the node's tasks ran {POLLS_MAX} times without waiting for time, \
@@ -68,35 +76,26 @@ impl Runtime {
             }
         });
 
-        let tokio = builder.build().expect("a runtime without I/O needs nothing from the system");
-        let context = tokio.enter();
+        blocking.hold_clock(tokio.handle());
+        let context = tokio.handle().enter();
         let origin = Instant::now();
         drop(context);
-        Self { tokio: Some(tokio), origin, idle, polls, blocking, random }
+        Self { tokio: Some(tokio), origin, polls, after_poll, blocking, random }
     }
 
-    /// Lets time pass, and then calls `feed`, which may spawn and wake tasks. Runs the tasks until they are
-    /// idle, and repeats that as long as `feed` returns true.
+    /// Lets time pass until `now`, and then calls `feed`, which may spawn and wake tasks. Runs the tasks
+    /// until they are idle, and repeats that as long as `feed` returns true. Returns the time until tokio
+    /// must look at its timers again.
     ///
     /// # Panics
     ///
     /// With the message and the location of a task that panics.
-    pub(crate) fn run(&self, elapsed: Elapsed, mut feed: impl FnMut() -> bool + Send) {
-        let tokio = self.tokio.as_ref().expect("a runtime runs only before its shutdown");
-        self.polls.store(0, Ordering::Relaxed);
-        let steps = async {
-            self.pass_time(elapsed).await;
-            feed();
-            loop {
-                self.idle.notified().await;
-                if !feed() {
-                    break;
-                }
-            }
-        };
-
+    pub(crate) fn run(&mut self, now: Duration, feed: impl FnMut() -> bool + Send) -> Option<Duration> {
+        let random = self.random.clone();
+        let blocking = Arc::clone(&self.blocking);
         // tokio replaces the panic of a task with one of its own.
-        let run = || self.random.during(|| sim_core::catch_first(|| tokio.block_on(steps)));
+        let run = || random.during(|| sim_core::catch_first(|| self.run_until_idle(now, feed)));
+
         // A thread cannot drive two runtimes, and the caller may be an async test.
         let result = if Handle::try_current().is_ok() {
             let errand = Errand::current();
@@ -109,34 +108,52 @@ impl Runtime {
         } else {
             run()
         };
-        if let Err(report) = result {
-            resume_unwind(Box::new(report));
+
+        let in_closure = blocking.take_panic();
+        result.unwrap_or_else(|report| {
+            // The task has only passed that panic on.
+            let cause = in_closure.filter(|first| report.message.contains(&format!("{:?}", first.message)));
+            resume_unwind(Box::new(panics::repeatable(cause.unwrap_or(report))))
+        })
+    }
+
+    fn run_until_idle(&mut self, now: Duration, mut feed: impl FnMut() -> bool) -> Option<Duration> {
+        self.polls.store(0, Ordering::Relaxed);
+        self.enter(|| {
+            // It sets the clock at its first poll, and then only yields.
+            let jump = pin!(advance(now.saturating_sub(self.origin.elapsed())));
+            _ = jump.poll(&mut Context::from_waker(Waker::noop()));
+        });
+
+        // The timers come first, because they were due before the event.
+        self.run_tasks();
+        self.enter(&mut feed);
+        loop {
+            let sleep = self.run_tasks();
+            if !self.enter(&mut feed) {
+                return sleep;
+            }
         }
     }
 
-    async fn pass_time(&self, Elapsed { awake, now }: Elapsed) {
-        // While all tasks sleep, tokio advances its clock from timer to timer. It does so by whole
-        // milliseconds, so it must begin at one.
-        let last_tick = whole_millis(awake);
-        let before = self.origin.elapsed();
-        if last_tick > before {
-            if before != whole_millis(before) {
-                self.jump_to(whole_millis(before) + Duration::from_millis(1)).await;
+    /// Runs all tasks and closures that can go on, and returns the time until the next timer.
+    fn run_tasks(&mut self) -> Option<Duration> {
+        let tokio = self.tokio.as_mut().expect(RUNS);
+        loop {
+            let sleep = tokio.next_sleep();
+            if sleep == Some(Duration::ZERO) {
+                tokio.tick(usize::MAX);
+            } else if self.blocking.finish() {
+                (self.after_poll)(false);
+            } else {
+                return sleep;
             }
-            sleep_until(self.origin + last_tick).await;
-        }
-
-        if now > self.origin.elapsed() {
-            // The tasks of the last tick must read its time.
-            if last_tick > before {
-                self.idle.notified().await;
-            }
-            self.jump_to(now).await;
         }
     }
 
-    async fn jump_to(&self, time: Duration) {
-        advance(time.saturating_sub(self.origin.elapsed())).await;
+    fn enter<T>(&self, body: impl FnOnce() -> T) -> T {
+        let _context = self.tokio.as_ref().expect(RUNS).handle().enter();
+        body()
     }
 
     /// Drops `owner` and all tasks, as a crash does. Their destructors still find the runtime, and their
@@ -146,7 +163,7 @@ impl Runtime {
         self.blocking.close();
         self.random.during(|| {
             let _ = sim_core::catch_panic(|| {
-                let _context = tokio.enter();
+                let _context = tokio.handle().enter();
                 drop(owner);
             });
             // An ordinary drop would panic inside an async test.
@@ -159,20 +176,4 @@ impl Drop for Runtime {
     fn drop(&mut self) {
         self.shut_down(());
     }
-}
-
-fn whole_millis(time: Duration) -> Duration {
-    Duration::new(time.as_secs(), time.subsec_millis() * 1_000_000)
-}
-
-#[cfg(tokio_unstable)]
-fn set_unstable_options(builder: &mut Builder, seed: u64, after_poll: impl Fn() + Send + Sync + 'static) {
-    builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
-    builder.unhandled_panic(tokio::runtime::UnhandledPanic::ShutdownRuntime);
-    builder.on_after_task_poll(move |_| after_poll());
-}
-
-#[cfg(not(tokio_unstable))]
-fn set_unstable_options(_: &mut Builder, _: u64, _: impl Fn() + Send + Sync + 'static) {
-    DeathKind::Unsupported.raise(NO_FLAG.into());
 }

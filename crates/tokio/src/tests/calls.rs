@@ -1,7 +1,7 @@
 //! Calls between nodes, and answers to clients.
 
 use super::{MS, Probe, Rig, append, millis, setup, start};
-use crate::adapter::server::Packet;
+use crate::adapter::server::{Body, Packet};
 use seaworthy_node::{Action, Event, MessageFacts, NodeId, Payload, ReadId, ReadMode, Refusal};
 
 async fn call_twice(probe: Probe) {
@@ -12,8 +12,8 @@ async fn call_twice(probe: Probe) {
 /// Returns a reply to the only request that the node has sent.
 fn reply(rig: &mut Rig, term: u64) -> Packet<Probe> {
     match rig.take_actions()[..] {
-        [Action::Send(_, Packet::Request { call: Some(call), request })] => {
-            Packet::Reply { call, request, reply: (term, true) }
+        [Action::Send(_, Packet { body: Body::Request { call: Some(call), request }, .. })] => {
+            Packet::new(Body::Reply { call, request, reply: (term, true) })
         }
         ref other => panic!("expected one call: {other:?}"),
     }
@@ -56,14 +56,20 @@ fn a_call_to_the_node_itself_stays_off_the_network() {
 fn a_reply_is_described_by_its_request_and_shows_only_the_users_value() {
     let mut rig = Rig::new(|_| async {});
     let request = MessageFacts::AppendEntries { term: 3, prev_index: 4, prev_term: 2, entries: 2, commit: 0 };
-    rig.handle(Event::Message { from: NodeId(1), message: Packet::Request { call: None, request } });
+    rig.handle(Event::Message {
+        from: NodeId(1),
+        message: Packet::new(Body::Request { call: None, request }),
+    });
     assert!(rig.take_actions().is_empty());
 
     rig.request(1, request);
     let [Action::Send(NodeId(1), reply)] = &rig.take_actions()[..] else { panic!("expected one reply") };
-    assert_eq!(reply.facts(), MessageFacts::AppendEntriesAccepted { term: 3, match_index: 6 });
+    assert_eq!(reply.facts, MessageFacts::AppendEntriesAccepted { term: 3, match_index: 6 });
     assert_eq!(format!("{reply:?}"), "(3, true)");
-    assert_eq!(format!("{:?}", Packet::<Probe>::Request { call: Some(1), request }), format!("{request:?}"));
+    assert_eq!(
+        format!("{:?}", Packet::<Probe>::new(Body::Request { call: Some(1), request })),
+        format!("{request:?}")
+    );
 }
 
 #[test]

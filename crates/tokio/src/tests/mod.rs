@@ -1,11 +1,12 @@
 //! Tests of one node, driven by hand. `examples/small-tokio-raft` tests whole clusters.
 
 mod calls;
+mod fields;
 mod reports;
 mod runtime;
 mod storage;
 
-use crate::adapter::server::Packet;
+use crate::adapter::server::{Body, Packet};
 use crate::node::{Settings, TokioNode};
 use crate::{Adapter, Server, Status, lock, reply_facts};
 use core::convert::Infallible;
@@ -100,7 +101,7 @@ struct Rig {
     actions: Vec<(u64, Action<Packet<Probe>>)>,
 }
 
-/// Returns the start of node 0 of three. It wakes up every 5 ms, and its calls time out after 300 ms.
+/// Returns the start of node 0 of three. Its calls time out after 300 ms.
 fn start(seed: u64) -> Start {
     let voters = Configuration::of_voters(&[0, 1, 2].map(NodeId)).unwrap();
     let options =
@@ -130,9 +131,14 @@ impl Rig {
     fn with(start: &Start, setup: Setup, has_blocking_storage: bool) -> Self {
         let log = Arc::clone(&setup.log);
         let mut host = Actions::default();
-        let node =
-            TokioNode::start(&Settings { adapter: Arc::new(setup), has_blocking_storage }, start, &mut host);
-        let mut rig = Self { node, host, log, wakes_at: 0, actions: Vec::new() };
+        let settings = Settings {
+            adapter: Arc::new(setup),
+            has_blocking_storage,
+            hides_empty_entries: false,
+            sight: None,
+        };
+        let node = TokioNode::start(&settings, start, &mut host);
+        let mut rig = Self { node, host, log, wakes_at: u64::MAX, actions: Vec::new() };
         rig.collect();
         rig
     }
@@ -155,7 +161,7 @@ impl Rig {
     /// Fires the node's timer as a host would, until the clock shows this many nanoseconds.
     fn run_to(&mut self, time: u64) {
         while self.wakes_at <= time {
-            self.host.now = LocalTime(self.wakes_at);
+            self.host.now = LocalTime(core::mem::replace(&mut self.wakes_at, u64::MAX));
             self.handle(Event::Timer(Timer::Batch));
         }
         self.host.now = LocalTime(time);
@@ -164,7 +170,7 @@ impl Rig {
     fn request(&mut self, from: u16, request: MessageFacts) {
         self.handle(Event::Message {
             from: NodeId(from),
-            message: Packet::Request { call: Some(7), request },
+            message: Packet::new(Body::Request { call: Some(7), request }),
         });
     }
 

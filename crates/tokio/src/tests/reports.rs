@@ -1,7 +1,7 @@
 //! The roles that the server reports, and the entries that it applies.
 
 use super::{MS, Probe, Rig, append, command, millis, noop, setup, start};
-use crate::adapter::server::Packet;
+use crate::adapter::server::{Body, Packet};
 use crate::{Status, lock};
 use seaworthy_node::{Action, Event, LogIndex, MessageFacts, Node, NodeId, Report, Role, Term};
 use tokio::task::yield_now;
@@ -77,7 +77,7 @@ fn the_request_of_a_later_leader_does_not_hide_the_leader_of_a_candidates_term()
     });
     // These get no reply, as if they waited for the Raft.
     for (from, term) in [(2, 1), (1, 2)] {
-        let message = Packet::Request { call: None, request: append(term, 0) };
+        let message = Packet::new(Body::Request { call: None, request: append(term, 0) });
         rig.handle(Event::Message { from: NodeId(from), message });
     }
     rig.run_to(20 * MS);

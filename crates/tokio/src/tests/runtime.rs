@@ -1,9 +1,13 @@
 //! Time, determinism, panics and crashes.
 
-use super::{MS, Probe, Rig, append, millis, setup, start};
+use super::{MS, Probe, Rig, append, millis, noop, setup, start};
 use crate::{lock, random};
-use seaworthy_node::{Actions, Declaration, Event, Guest, GuestSettings, LocalTime, Node, NodeId, Timer};
+use seaworthy_node::{
+    Action, Actions, Declaration, Event, Guest, GuestSettings, LocalTime, LogIndex, MessageFacts, Node,
+    NodeId, Timer,
+};
 use sim_core::{DeathKind, catch_panic};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{MissedTickBehavior, interval, sleep};
@@ -33,16 +37,16 @@ fn timers_read_their_exact_time_even_if_messages_come_between_milliseconds() {
 }
 
 #[test]
-fn the_actions_of_a_timer_are_late_by_less_than_a_fifth_of_a_heartbeat() {
-    for seed in 0..5 {
-        let script = |probe: Probe| async move {
-            sleep(millis(123)).await;
+fn the_actions_of_a_timer_come_at_its_time() {
+    let mut rig = Rig::new(|probe| async move {
+        for sleep_ms in [1, 122, 5_000] {
+            sleep(millis(sleep_ms)).await;
             probe.server.send(NodeId(1), append(0, 0));
-        };
-        let mut rig = Rig::with(&start(seed), setup(script), false);
-        rig.run_to(200 * MS);
-        assert!((123 * MS..128 * MS).contains(&rig.actions[0].0), "{:?}", rig.actions);
-    }
+        }
+    });
+    rig.run_to(6_000 * MS);
+    assert_eq!(Vec::from_iter(rig.actions.iter().map(|(time, _)| time / MS)), [1, 123, 5_123]);
+    assert_eq!(rig.wakes_at, u64::MAX);
 }
 
 #[test]
@@ -59,7 +63,7 @@ fn a_pause_fires_each_timer_once_at_its_end() {
 fn time_goes_on_when_the_clock_jumps_back() {
     let mut rig = Rig::new(|probe| tick(probe, 20));
     rig.run_to(33 * MS);
-    // The timer is due in 3 ms, whatever the clock shows.
+    // The timer is due in 7 ms, whatever the clock shows.
     rig.wakes_at -= 30 * MS;
     rig.run_to(33 * MS);
     assert_eq!(rig.log(), ["0ns tick", "20ms tick", "40ms tick", "60ms tick"]);
@@ -120,20 +124,67 @@ fn blocking_closures_run_in_order_after_their_task_yields() {
     }
 }
 
+/// Returns the kinds of the actions of a node that writes in a closure, and then sends without waiting for it.
+fn write_in_closure_and_send(seed: u64, message: MessageFacts) -> Vec<&'static str> {
+    let script = move |probe: Probe| async move {
+        let server = probe.server.clone();
+        drop(spawn_blocking(move || drop(server.replace_log(LogIndex(1), [noop(0)]))));
+        tokio::spawn(async move { probe.server.send(NodeId(1), message) });
+    };
+    let kind = |action: &Action<_>| if matches!(action, Action::Persist(_)) { "write" } else { "send" };
+    Rig::with(&start(seed), setup(script), true).take_actions().iter().map(kind).collect()
+}
+
 #[test]
-fn a_panic_that_no_task_awaits_fails_the_node_with_its_message_and_line() {
+fn the_seed_lets_a_promise_overtake_the_write_of_a_closure_but_no_entries() {
+    let orders = |message| BTreeSet::from_iter((0..16).map(|seed| write_in_closure_and_send(seed, message)));
+    let promise = MessageFacts::AppendEntriesAccepted { term: 0, match_index: 1 };
+    assert_eq!(orders(promise), BTreeSet::from([vec!["send", "write"], vec!["write", "send"]]));
+    assert_eq!(orders(append(0, 0)), BTreeSet::from([vec!["write", "send"]]));
+    assert!(
+        (0..16)
+            .all(|seed| write_in_closure_and_send(seed, promise) == write_in_closure_and_send(seed, promise))
+    );
+}
+
+#[test]
+fn a_panic_fails_the_node_with_its_own_message_and_line() {
     let mut rig = Rig::new(|_| async {
         sleep(millis(10)).await;
         panic!("in a task");
     });
     let in_task = catch_panic(|| rig.run_to(20 * MS)).unwrap_err();
-    let in_closure =
-        catch_panic(|| drop(Rig::new(|_| async { drop(spawn_blocking(|| panic!("in a closure"))) })));
+    let in_closure = catch_panic(|| {
+        drop(Rig::new(|_| async { spawn_blocking(|| panic!("in a \"closure\"")).await.unwrap() }));
+    });
 
-    for (report, message) in [(in_task, "in a task"), (in_closure.unwrap_err(), "in a closure")] {
+    for (report, message) in [(in_task, "in a task"), (in_closure.unwrap_err(), "in a \"closure\"")] {
         assert_eq!(report.message, message);
         assert!(report.place.starts_with("crates/tokio/src/tests/runtime.rs:"), "{report:?}");
     }
+}
+
+#[test]
+fn a_closure_may_catch_its_own_panic() {
+    let rig = Rig::new(|probe| async move {
+        let has_panicked = spawn_blocking(|| std::panic::catch_unwind(|| panic!("handled")).is_err());
+        probe.log(has_panicked.await.unwrap());
+    });
+    assert_eq!(rig.log(), ["0ns true"]);
+}
+
+#[test]
+fn a_panic_quotes_no_task_id_and_no_instant() {
+    let script = |_| async {
+        let task = tokio::spawn(std::future::pending::<()>());
+        task.abort();
+        let error = task.await.unwrap_err();
+        panic!("{error}, {error:?} at {:?} in term 4", tokio::time::Instant::now());
+    };
+    let [first, second] = [(); 2].map(|()| catch_panic(|| drop(Rig::new(script))).unwrap_err());
+    assert_eq!(first, second);
+    assert!(first.message.starts_with("task # was cancelled, JoinError::Cancelled(Id(#))"), "{first:?}");
+    assert!(first.message.ends_with("in term 4"), "{first:?}");
 }
 
 #[test]

@@ -45,7 +45,7 @@ impl Severity {
             (RuleId::SigtermIgnored | RuleId::ServerWarning | RuleId::ServerAssertion, _) => Self::Other,
             (_, Property::Linearizability | Property::ReadSafety) => Self::WrongAnswer,
             (_, Property::StreamConsistency | Property::LeaseConsistency) => Self::WrongAnswer,
-            (_, Property::ReplicaConsistency) => Self::Divergence,
+            (RuleId::ReplicasDisagree, _) | (_, Property::ReplicaConsistency) => Self::Divergence,
             (_, Property::Convergence | Property::Availability) => Self::Outage,
             (_, Property::NoPanic) => Self::Crash,
             (_, Property::Conformance) if rule.necessity() != Necessity::Safety => Self::Other,

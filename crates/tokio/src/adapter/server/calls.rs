@@ -1,56 +1,12 @@
 //! Calls between nodes: a request and a reply, which the network may each lose, delay or duplicate.
 
-use super::Server;
+use super::{Body, Packet, Server};
 use crate::Adapter;
 use core::fmt;
-use seaworthy_node::{Action, MessageFacts, NodeId};
+use seaworthy_node::{Action, NodeId};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::oneshot;
-
-/// A message between two nodes.
-pub(crate) enum Packet<A: Adapter> {
-    /// Without a call, the sender wants no reply.
-    Request {
-        call: Option<u64>,
-        request: A::Request,
-    },
-    Reply {
-        call: u64,
-        request: MessageFacts,
-        reply: A::Reply,
-    },
-}
-
-impl<A: Adapter> Packet<A> {
-    pub(crate) fn facts(&self) -> MessageFacts {
-        match self {
-            Self::Request { request, .. } => A::describe(request),
-            Self::Reply { request, reply, .. } => A::describe_reply(*request, reply),
-        }
-    }
-}
-
-impl<A: Adapter> Clone for Packet<A> {
-    fn clone(&self) -> Self {
-        match self {
-            Self::Request { call, request } => Self::Request { call: *call, request: request.clone() },
-            Self::Reply { call, request, reply } => {
-                Self::Reply { call: *call, request: *request, reply: reply.clone() }
-            }
-        }
-    }
-}
-
-/// Shows only the user's value, because reports print this text.
-impl<A: Adapter> fmt::Debug for Packet<A> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Request { request, .. } => request.fmt(f),
-            Self::Reply { reply, .. } => reply.fmt(f),
-        }
-    }
-}
 
 /// The error of a call whose reply has not come in time. The other node may still have handled the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,13 +73,13 @@ impl<A: Adapter> Server<A> {
     ) -> Result<A::Reply, NoReply> {
         let (sender, reply) = oneshot::channel();
         let call = self.open_call(to, sender);
-        self.transmit(to, Packet::Request { call: Some(call.key.1), request });
+        self.transmit(to, Body::Request { call: Some(call.key.1), request });
         tokio::time::timeout(limit, reply).await.ok().and_then(Result::ok).ok_or(NoReply)
     }
 
     /// Sends a message that has no reply. [`Adapter::serve`] gets it.
     pub fn send(&self, to: NodeId, message: A::Request) {
-        self.transmit(to, Packet::Request { call: None, request: message });
+        self.transmit(to, Body::Request { call: None, request: message });
     }
 
     fn open_call(&self, to: NodeId, sender: oneshot::Sender<A::Reply>) -> OpenCall<'_, A> {
@@ -134,7 +90,8 @@ impl<A: Adapter> Server<A> {
         OpenCall { server: self, key }
     }
 
-    pub(crate) fn transmit(&self, to: NodeId, packet: Packet<A>) {
+    pub(crate) fn transmit(&self, to: NodeId, body: Body<A>) {
+        let packet = Packet::new(body);
         if to == self.id() {
             self.state().calls.own_messages.push(packet);
         } else {

@@ -4,21 +4,27 @@
 //! the reports that the checks need.
 
 mod calls;
+mod hidden_commits;
+mod packet;
 mod roles;
 mod storage;
 
 pub use calls::NoReply;
-pub(crate) use calls::Packet;
+pub(crate) use packet::{Body, Packet};
 pub use roles::Status;
 pub use storage::Written;
 
+use crate::node::Settings;
+use crate::sight::Sight;
 use crate::{Adapter, lock};
 use calls::Calls;
+use hidden_commits::HiddenCommits;
+use packet::Sender;
 use roles::Roles;
 use seaworthy_node::watchdog;
 use seaworthy_node::{
     Action, Entry, EntryKind, Host, LogIndex, MessageFacts, NodeId, Payload, ReadId, Refusal, Report,
-    Snapshot, Start,
+    Snapshot, Start, Term,
 };
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -32,6 +38,7 @@ pub struct Server<A: Adapter>(Arc<Shared<A>>);
 
 struct Shared<A: Adapter> {
     start: Start,
+    sight: Option<Arc<Sight>>,
     state: Mutex<State<A>>,
 }
 
@@ -40,12 +47,16 @@ struct State<A: Adapter> {
     of_poll: Vec<Action<Packet<A>>>,
     /// The earlier actions of this event, with their roles.
     of_event: Vec<Action<Packet<A>>>,
+    /// The actions that wait for a closure of `spawn_blocking`, which may write their entries.
+    after_closure: Vec<Action<Packet<A>>>,
     event_number: u64,
     calls: Calls<A>,
     storage: Storage,
     /// The last index that the state machine has got.
     applied: LogIndex,
     roles: Roles,
+    /// Only for an adapter that hides them.
+    hidden_commits: Option<HiddenCommits>,
 }
 
 impl<A: Adapter> Clone for Server<A> {
@@ -98,14 +109,17 @@ impl<A: Adapter> Server<A> {
     }
 
     /// Does the same for a Raft that shows only commands to its state machine. It takes the term from the
-    /// log, and first applies the empty entries and configurations that precede the command. Also set
-    /// [`Status::applied`], for those that no command follows.
+    /// log, and first applies the empty entries and configurations that precede the command. If you can, also
+    /// set [`Status::applied`], for those that no command follows.
     ///
     /// # Panics
     ///
     /// If the log has no entry at this index.
     #[track_caller]
     pub fn apply_command(&self, index: LogIndex, command: &[u8]) {
+        if let Some(sight) = &self.0.sight {
+            sight.note_command_alone();
+        }
         let mut state = self.state();
         let Some(term) = state.storage.entry(index).map(|entry| entry.term) else {
             let was_written = (1..=state.storage.longest.0).contains(&index.0);
@@ -160,18 +174,24 @@ impl<A: Adapter> Server<A> {
 
 /// What the node calls.
 impl<A: Adapter> Server<A> {
-    pub(crate) fn new(start: &Start, has_blocking_storage: bool) -> Self {
+    pub(crate) fn new(start: &Start, settings: &Settings<A>) -> Self {
         let applied = start.durable.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.index);
         let state = State {
             of_poll: Vec::new(),
             of_event: Vec::new(),
+            after_closure: Vec::new(),
             event_number: 0,
             calls: Calls::new(start.seed),
-            storage: Storage::new(start, has_blocking_storage),
+            storage: Storage::new(start, settings.has_blocking_storage),
             applied,
             roles: Roles::new(start),
+            hidden_commits: settings.hides_empty_entries.then(HiddenCommits::default),
         };
-        Self(Arc::new(Shared { start: start.clone(), state: Mutex::new(state) }))
+        Self(Arc::new(Shared {
+            start: start.clone(),
+            sight: settings.sight.clone(),
+            state: Mutex::new(state),
+        }))
     }
 
     /// Returns a function that returns the server while it exists.
@@ -196,9 +216,16 @@ impl<A: Adapter> Server<A> {
         self.state().event_number
     }
 
-    /// Notes a request that the adapter is about to get.
-    pub(crate) fn note_request(&self, from: NodeId, facts: MessageFacts) {
-        self.state().roles.note_request(from, facts);
+    /// Notes a packet that has arrived.
+    pub(crate) fn note_arrival(&self, from: NodeId, packet: &Packet<A>) {
+        if let Some(commits) = &mut self.state().hidden_commits {
+            commits.note(from, packet.sender);
+        }
+    }
+
+    /// Notes a request that the adapter is about to get, and the last term that its sender has led.
+    pub(crate) fn note_request(&self, from: NodeId, facts: MessageFacts, led: Option<Term>) {
+        self.state().roles.note_request(from, facts, led);
     }
 
     pub(crate) fn refuse_proposal(&self, command: Payload, reason: Refusal) {
@@ -212,12 +239,17 @@ impl<A: Adapter> Server<A> {
         }
     }
 
-    /// Notes that a task has yielded, and the status of the Raft afterwards.
-    pub(crate) fn end_poll(&self, status: Option<Status>) {
+    /// Notes that a task has yielded, the status of the Raft afterwards, and whether a closure is put off.
+    pub(crate) fn end_poll(&self, status: Option<Status>, has_late_closure: bool) {
+        if let Some((sight, status)) = self.0.sight.as_ref().zip(status) {
+            sight.note_status(status);
+        }
+
         let state = &mut *self.state();
         if let Some(applied) = status.and_then(|status| status.applied) {
             state.apply_hidden_entries(applied);
         }
+        state.wait_for_closure(has_late_closure);
         state.roles.pass(&mut state.of_poll, status, &mut state.of_event);
     }
 
@@ -225,7 +257,16 @@ impl<A: Adapter> Server<A> {
     pub(crate) fn end_event(&self, host: &mut impl Host<Packet<A>>) {
         let state = &mut *self.state();
         state.event_number += 1;
-        for action in state.of_event.drain(..) {
+        state.apply_hidden_commits(self.id());
+
+        let sender = state.as_sender();
+        // Blocking storage holds back only what follows a write.
+        let last_write = state.of_event.iter().rposition(|action| matches!(action, Action::Persist(_)));
+        for (position, mut action) in state.of_event.drain(..).enumerate() {
+            if let Action::Send(_, packet) = &mut action {
+                let stored = if Some(position) > last_write { sender.stored } else { None };
+                packet.sender = Sender { stored, ..sender };
+            }
             action.perform(host);
         }
     }
@@ -240,6 +281,48 @@ impl<A: Adapter> State<A> {
     fn record(&mut self, action: Action<Packet<A>>) {
         watchdog::count_host_call();
         self.of_poll.push(action);
+    }
+
+    /// Holds back the actions that use entries while a closure is put off, and releases them after it.
+    ///
+    /// A leader may send entries, and any node may apply them, while it still writes them. The checks must
+    /// see that write first. Replies do overtake it, because they promise that it is durable.
+    fn wait_for_closure(&mut self, has_late_closure: bool) {
+        let uses_entries = |action: &mut Action<Packet<A>>| match action {
+            Action::Send(_, packet) => matches!(packet.facts, MessageFacts::AppendEntries { .. }),
+            other => matches!(other, Action::Apply(..)),
+        };
+        // The entries before a snapshot must be applied before it.
+        let installs = self.of_poll.iter().any(|action| matches!(action, Action::Install(_)));
+        if installs {
+            self.of_poll.splice(..0, self.after_closure.drain(..));
+        } else if has_late_closure {
+            self.after_closure.extend(self.of_poll.extract_if(.., uses_entries));
+        } else if !self.after_closure.is_empty() {
+            let first_use = self.of_poll.iter_mut().position(uses_entries).unwrap_or(self.of_poll.len());
+            self.of_poll.splice(first_use..first_use, self.after_closure.drain(..));
+        }
+    }
+
+    fn as_sender(&self) -> Sender {
+        let applied = self.storage.entry(self.applied).map(|entry| (self.applied, entry.term));
+        Sender { led: self.roles.led(), stored: self.storage.stored_in_term(), applied }
+    }
+
+    /// Applies the entries that are known to be committed, if no command is among them.
+    fn apply_hidden_commits(&mut self, id: NodeId) {
+        let own = self.as_sender();
+        let Some(commits) = &mut self.hidden_commits else { return };
+        commits.note(id, own);
+        if let Some(term) = self.roles.leads() {
+            commits.count(term, &self.storage);
+        }
+
+        let Some(last) = commits.index_in(&self.storage) else { return };
+        if (self.applied.next().0..=last.0).all(|index| self.hidden_entry(LogIndex(index)).is_some()) {
+            self.apply_hidden_entries(last);
+            self.of_event.append(&mut self.of_poll);
+        }
     }
 
     /// Returns an entry of the log if it is no command.

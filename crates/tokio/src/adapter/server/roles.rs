@@ -11,6 +11,10 @@
 //! | as a candidate, sends entries or appends one of its term | leader |
 //! | as a candidate, answers the leader of its term or writes its entries | follower |
 //! | installs a snapshot | follower |
+//! | as a leader that has never shown a status, asks for pre-votes | pre-candidate |
+//!
+//! Each packet names the last term that its sender has led. So a candidate that stores the winner's entries
+//! is not taken for a leader, even if the adapter describes no message.
 //!
 //! No role is inferred in an earlier term, and no follower is taken for a leader. The checks then still see a
 //! node that acts outside its role.
@@ -25,6 +29,14 @@ use seaworthy_node::{
 use std::collections::BTreeMap;
 
 /// What a Raft says about itself.
+///
+/// Take each field that your library does not publish from [`Status::UNKNOWN`]:
+///
+/// ```
+/// # use seaworthy_node::LogIndex;
+/// # use seaworthy_tokio::Status;
+/// let status = Status { applied: Some(LogIndex(7)), ..Status::UNKNOWN };
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Status {
     /// Its role. A learner is a follower.
@@ -38,6 +50,11 @@ pub struct Status {
     pub applied: Option<LogIndex>,
 }
 
+impl Status {
+    /// The status that says nothing. It is that of a node before its first election.
+    pub const UNKNOWN: Self = Self { role: Role::Follower, term: Term(0), leader: None, applied: None };
+}
+
 pub(super) struct Roles {
     id: NodeId,
     role: Role,
@@ -47,19 +64,42 @@ pub(super) struct Roles {
     /// may wait for the Raft at once.
     leaders: BTreeMap<Term, NodeId>,
     status: Option<Status>,
+    /// Whether a status has named a leader. If none does, the adapter does not know the leader.
+    names_leaders: bool,
+    /// The last term in which this node has led.
+    led: Option<Term>,
 }
 
 impl Roles {
     pub(super) const fn new(start: &Start) -> Self {
         let written = start.durable.hard;
-        let leaders = BTreeMap::new();
-        Self { id: start.id, role: Role::Follower, term: written.term, written, leaders, status: None }
+        Self {
+            id: start.id,
+            role: Role::Follower,
+            term: written.term,
+            written,
+            leaders: BTreeMap::new(),
+            status: None,
+            names_leaders: false,
+            led: None,
+        }
+    }
+
+    pub(super) const fn led(&self) -> Option<Term> {
+        self.led
+    }
+
+    /// Returns the current term if the node is its leader.
+    pub(super) fn leads(&self) -> Option<Term> {
+        (self.role == Role::Leader).then_some(self.term)
     }
 
     pub(super) fn leader(&self) -> Option<NodeId> {
         match self.status {
             _ if self.role == Role::Leader => Some(self.id),
-            Some(status) if (status.role, status.term) == (self.role, self.term) => status.leader,
+            Some(status) if self.names_leaders && (status.role, status.term) == (self.role, self.term) => {
+                status.leader
+            }
             _ => self.other_leader(),
         }
     }
@@ -69,9 +109,15 @@ impl Roles {
         self.leaders.get(&self.term).copied()
     }
 
-    pub(super) fn note_request(&mut self, from: NodeId, facts: MessageFacts) {
-        if is_from_leader(facts) && from != self.id {
-            self.leaders.insert(Term(facts.term()), from);
+    pub(super) fn note_request(&mut self, from: NodeId, facts: MessageFacts, led: Option<Term>) {
+        let term = match facts {
+            MessageFacts::Other { .. } => led,
+            _ => is_from_leader(facts).then(|| Term(facts.term())),
+        };
+        if let Some(term) = term
+            && from != self.id
+        {
+            self.leaders.insert(term, from);
             self.leaders.retain(|term, _| *term >= self.term);
         }
     }
@@ -83,18 +129,44 @@ impl Roles {
         status: Option<Status>,
         out: &mut Vec<Action<Packet<A>>>,
     ) {
-        if let Some(status) = status {
-            if self.is_news(status) {
+        match status {
+            Some(status) if status.term == Term(0) => {
+                // Only the actions can show which term that role belongs to.
+                self.pass_actions(actions, out);
+                self.follow_without_term(status, out);
+            }
+            Some(status) if self.is_news(status) => {
                 for action in actions.drain(..self.actions_before(status, actions)) {
                     self.pass_action(action, out);
                 }
                 self.follow(status, out);
             }
-            self.status = Some(status);
+            _ => {}
         }
+        self.status = status.or(self.status);
+        self.names_leaders |= status.is_some_and(|status| status.leader.is_some());
+        self.pass_actions(actions, out);
+    }
 
+    fn pass_actions<A: Adapter>(
+        &mut self,
+        actions: &mut Vec<Action<Packet<A>>>,
+        out: &mut Vec<Action<Packet<A>>>,
+    ) {
         for action in actions.drain(..) {
             self.pass_action(action, out);
+        }
+    }
+
+    /// Reports a change to or from the leader's role that a status without a term shows.
+    fn follow_without_term<M>(&mut self, status: Status, out: &mut Vec<Action<M>>) {
+        let has_led = self.status.is_some_and(|before| before.role == Role::Leader);
+        match (has_led, status.role == Role::Leader, self.role) {
+            (false, true, Role::Candidate) if self.other_leader().is_none() => {
+                self.enter(Role::Leader, self.term, out);
+            }
+            (true, false, Role::Leader) => self.enter(Role::Follower, self.term, out),
+            _ => {}
         }
     }
 
@@ -114,7 +186,7 @@ impl Roles {
         let is_earlier = |action: &Action<Packet<A>>| match action {
             Action::Persist(write) => write.hard.is_some(),
             Action::Send(_, packet) => {
-                let facts = packet.facts();
+                let facts = packet.facts;
                 (1..status.term.0).contains(&facts.term())
                     || matches!(facts, MessageFacts::RequestVote { .. })
             }
@@ -143,11 +215,10 @@ impl Roles {
                     self.before_entries(log, out);
                 }
             }
-            Action::Send(_, packet) => self.before_message(packet.facts(), out),
+            Action::Send(_, packet) => self.before_message(packet.facts, out),
             Action::Install(_) => self.enter(Role::Follower, self.term, out),
             Action::Report(Report::Role { role, term }) => {
-                self.role = *role;
-                self.term = *term;
+                self.set(*role, *term);
             }
             _ => {}
         }
@@ -184,9 +255,10 @@ impl Roles {
     fn before_message<M>(&mut self, facts: MessageFacts, out: &mut Vec<Action<M>>) {
         // A message without a term has the sender's.
         let term = if facts.term() == 0 { self.term } else { Term(facts.term()) };
+        let may_follow = self.role == Role::Follower || (self.role == Role::Leader && self.status.is_none());
         match facts {
             MessageFacts::RequestVote { .. } if term > self.term => self.enter(Role::Candidate, term, out),
-            MessageFacts::PreVote { .. } if self.role == Role::Follower && term >= self.term => {
+            MessageFacts::PreVote { .. } if may_follow && term >= self.term => {
                 self.leaders.remove(&self.term);
                 self.enter(Role::PreCandidate, self.term, out);
             }
@@ -209,10 +281,15 @@ impl Roles {
 
     fn enter<M>(&mut self, role: Role, term: Term, out: &mut Vec<Action<M>>) {
         if (role, term) != (self.role, self.term) {
-            self.role = role;
-            self.term = term;
+            self.set(role, term);
             out.push(Action::Report(Report::Role { role, term }));
         }
+    }
+
+    fn set(&mut self, role: Role, term: Term) {
+        self.role = role;
+        self.term = term;
+        self.led = self.leads().or(self.led);
     }
 }
 

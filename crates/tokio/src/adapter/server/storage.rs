@@ -19,6 +19,8 @@ pub(super) struct Storage {
     /// The library's own fields of the written entries, and of those in the next write.
     fields: BTreeMap<LogIndex, Payload>,
     next_fields: Vec<(LogIndex, Payload)>,
+    /// The configuration before the first entry.
+    initial: Arc<Configuration>,
     /// Whether the host waits for each write, and reports none.
     blocks: bool,
     /// The highest index that the log has had before a write.
@@ -34,6 +36,7 @@ impl Storage {
             written: start.durable.clone(),
             fields: start.entry_fields.clone(),
             next_fields: Vec::new(),
+            initial: Arc::new(start.configuration.clone()),
             blocks,
             longest: LogIndex::ZERO,
             last_write: PersistId(0),
@@ -44,6 +47,26 @@ impl Storage {
     pub(super) fn entry(&self, index: LogIndex) -> Option<&Entry> {
         let offset = index.0.checked_sub(self.written.base.0.next().0)?;
         self.written.log.get(usize::try_from(offset).ok()?)
+    }
+
+    pub(super) fn last_entry(&self) -> (LogIndex, Term) {
+        let written = &self.written;
+        (written.last_index(), written.log.last().map_or(written.base.1, |entry| entry.term))
+    }
+
+    /// Returns the last entry if it is of the current term, and no write is pending.
+    pub(super) fn stored_in_term(&self) -> Option<(LogIndex, Term)> {
+        let (index, term) = self.last_entry();
+        (self.pending.is_empty() && term == self.written.hard.term).then_some((index, term))
+    }
+
+    pub(super) fn configuration(&self) -> &Arc<Configuration> {
+        let in_log = self.written.log.iter().rev().find_map(|entry| match &entry.kind {
+            EntryKind::Change(configuration) => Some(configuration),
+            EntryKind::Noop | EntryKind::Command(_) => None,
+        });
+        let in_snapshot = self.written.snapshot.as_ref().map(|snapshot| &snapshot.membership);
+        in_log.or(in_snapshot).unwrap_or(&self.initial)
     }
 
     fn begin(&mut self, write: Write) -> Written {
@@ -95,8 +118,7 @@ impl<A: Adapter> Server<A> {
     /// Returns the index and the term of the last entry. For an empty log, they are the snapshot's or 0.
     #[must_use]
     pub fn last_entry(&self) -> (LogIndex, Term) {
-        let written = &self.state().storage.written;
-        (written.last_index(), written.log.last().map_or(written.base.1, |entry| entry.term))
+        self.state().storage.last_entry()
     }
 
     /// Returns the entry at an index, if the log has it.
@@ -128,13 +150,7 @@ impl<A: Adapter> Server<A> {
     /// Returns the latest configuration in the log, or else that of the snapshot, or else the initial one.
     #[must_use]
     pub fn configuration(&self) -> Arc<Configuration> {
-        let written = &self.state().storage.written;
-        let in_log = written.log.iter().rev().find_map(|entry| match &entry.kind {
-            EntryKind::Change(configuration) => Some(configuration),
-            EntryKind::Noop | EntryKind::Command(_) => None,
-        });
-        let stored = in_log.or_else(|| Some(&written.snapshot.as_ref()?.membership));
-        stored.map_or_else(|| Arc::new(self.start().configuration.clone()), Arc::clone)
+        Arc::clone(self.state().storage.configuration())
     }
 
     /// Writes the term and the vote.

@@ -37,6 +37,7 @@ impl Symptom {
                 let is_of_recovery = OF_RECOVERY.iter().any(|word| message.contains(word));
                 if is_of_recovery { Self::LostState } else { Self::Unrelated }
             }
+            (Some(Facts::ReplicasDisagree { .. }), _) => Self::LostWrite,
             (_, Some(Anomaly::StaleRead)) => Self::StaleRead,
             (_, Some(Anomaly::LostWrite | Anomaly::MissingWrite))
             | (Some(Facts::EntryLost { .. } | Facts::AppendLost { .. } | Facts::MessageLost { .. }), _) => {

@@ -113,6 +113,7 @@ impl Fake {
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::ZERO,
             fault_tolerance: self.fault_tolerance,
+            compares_replicas: false,
             fail_on: self.fail_on.clone(),
             events: (!self.events.is_empty()).then(|| EventLines { prefix: "EVENT ".into(), declared }),
             roster: self.roster.clone(),

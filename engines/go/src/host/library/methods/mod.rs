@@ -13,6 +13,11 @@ use crate::host::frames::hash_in;
 use crate::host::inference::ObservedCall;
 use crate::host::value::Value;
 use envelopes::Envelope;
+pub(super) use seaworthy_node::field_names::plain;
+use seaworthy_node::field_names::{
+    COMMIT, CONFLICT, ENTRIES, ENTRY_INDEX, ENTRY_TERM, GRANTED, HARMLESS, LAST_INDEX, LAST_TERM,
+    LEADER_COMMIT, PRE_VOTE, PREVIOUS_INDEX, PREVIOUS_TERM, SNAPSHOT_INDEX, SUCCESS, TERM, TRANSFER,
+};
 use seaworthy_record::record::MessageFacts;
 
 /// The positions that lead to a field, through nested structs.
@@ -23,47 +28,6 @@ pub(super) const NUMBER: u64 = 0;
 pub(super) const BOOLEAN: u64 = 1;
 pub(super) const LIST: u64 = 3;
 const STRUCT: u64 = 4;
-
-/// The names of fields, in lower case and without underscores.
-const TERM: &[&str] = &["term", "currentterm", "curterm", "leaderterm", "candidateterm", "followerterm"];
-const PREVIOUS_INDEX: &[&str] = &["prevlogindex", "prelogindex", "prevlogidx", "previndex", "prevlogentry"];
-const PREVIOUS_TERM: &[&str] = &["prevlogterm", "prelogterm", "prevterm"];
-const ENTRIES: &[&str] = &["entries", "logentries", "logs", "log"];
-const ENTRY_TERM: &[&str] = &["term", "logterm", "entryterm", "commandterm"];
-const ENTRY_INDEX: &[&str] = &["index", "logindex", "commandindex", "cmdindex", "applyindex"];
-const LEADER_COMMIT: &[&str] = &["leadercommit", "leadercommitindex", "leadercommitidx"];
-const COMMIT: &[&str] = &["commitindex", "committedindex", "commit"];
-const LAST_INDEX: &[&str] = &["lastlogindex", "lastlogidx", "lastindex", "candidatelastlogindex"];
-const LAST_TERM: &[&str] = &["lastlogterm", "lastterm", "candidatelastlogterm"];
-const SNAPSHOT_INDEX: &[&str] = &[
-    "lastincludedindex",
-    "lastincludeindex",
-    "lastincludedlogindex",
-    "snapshotindex",
-    "lastlogindex",
-    "lastindex",
-    "index",
-];
-const GRANTED: &[&str] = &["votegranted", "granted", "votegrant", "grant", "voted"];
-const SUCCESS: &[&str] = &["success", "succeeded", "accepted"];
-const CONFLICT: &[&str] = &["conflictindex", "xindex", "nextindex"];
-const PRE_VOTE: &[&str] = &["prevote", "isprevote"];
-const TRANSFER: &[&str] = &["leadershiptransfer", "transfer"];
-/// Fields that cannot make a request for a vote mean something else.
-const HARMLESS: &[&str] = &[
-    "candidateid",
-    "candidateindex",
-    "candidate",
-    "id",
-    "nodeid",
-    "serverid",
-    "from",
-    "to",
-    "me",
-    "sender",
-    "addr",
-    "protocolversion",
-];
 
 /// A field of a struct, or of a struct in it.
 #[derive(Clone)]
@@ -160,11 +124,6 @@ impl<'a> Field<'a> {
     fn is(&self, kind: u64) -> bool {
         self.of.at(&[0]).number() == kind
     }
-}
-
-/// Returns a name in lower case and without underscores.
-pub(super) fn plain(name: &str) -> String {
-    name.replace('_', "").to_lowercase()
 }
 
 /// Returns whether a field with this name may say that a reply grants a vote or accepts entries. That
