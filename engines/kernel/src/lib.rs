@@ -162,6 +162,8 @@ struct Thread {
     busy_wait: Option<BusyWait>,
     /// How many short timeouts it has asked for since it last did more than wait.
     short_timeouts: u32,
+    /// The number of timeouts of zero in a row, without work or a wait between them.
+    spins: u32,
     /// How often it has printed since its last other call.
     prints: u32,
     /// The startup of its program, until that is over.
@@ -197,6 +199,7 @@ impl Thread {
             idle_rounds: 0,
             busy_wait: None,
             short_timeouts: 0,
+            spins: 0,
             prints: 0,
             startup: None,
             stall: ThreadStall::default(),

@@ -136,9 +136,10 @@ impl Current<'_> {
     /// Returns the [deadline](Self::deadline) of a call that waits at most for a span, or without one for
     /// ever.
     pub(crate) fn timeout(&mut self, span: Option<u64>) -> Option<u64> {
+        let is_repeated = self.thread().attempt.is_repeated;
+        let span = if is_repeated { span } else { self.lengthen(span) };
         let time = match span {
-            Some(span) if span > 0 && !self.thread().attempt.is_repeated => {
-                let span = self.lengthen(span);
+            Some(span) if span > 0 && !is_repeated => {
                 let slack = self.kernel.random.between(SLACK, 2 * SLACK);
                 Some(self.kernel.now.saturating_add(span).saturating_add(slack))
             }
