@@ -116,7 +116,12 @@ impl Executor<'_> {
     /// Lets the leader choose its successor. For a node that cannot, chooses by what that node has received.
     pub(super) fn hand_over(&mut self, step: &Step, hand_over: &HandOver) -> Result<(), Halt> {
         let candidates = self.nodes(step, &hand_over.among)?;
-        let nodes = self.annotate_step(step, &hand_over.from, "")?;
+        let successors = match candidates.len() {
+            0 => " to no node".to_string(),
+            1 => format!(" to {}", self.listed(&candidates)),
+            _ => format!(" to one of {}", self.listed(&candidates)),
+        };
+        let nodes = self.annotate_step(step, &hand_over.from, &successors)?;
         self.require_node(&hand_over.from, &nodes, hand_over.expect)?;
         if candidates.is_empty() {
             // The refusal that follows says nothing about the leader, even if the step expects it.

@@ -7,8 +7,9 @@ use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::driver::Halt;
 use crate::executor::Executor;
 use crate::observers::replies::NodeReply;
-use crate::observers::state_of;
+use crate::observers::{all_nodes, state_of};
 use crate::setup::{clocks, disks};
+use seaworthy_outcome::IdleReason;
 use seaworthy_record::record::Intervention;
 use seaworthy_scenario::{
     Answer, Crash, CrashAt, CrashPoint, FileSite, HandOver, Journal, Keep, KillAt, Nodes, OperationRef,
@@ -31,7 +32,12 @@ impl Executor<'_> {
     }
 
     pub(super) fn restart_each(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
-        let nodes = self.annotate_step(step, &nodes.nodes, "")?;
+        let target = &nodes.nodes;
+        let nodes = self.annotate_step(step, target, "")?;
+        let sim = &self.driver.sim;
+        if nodes.is_empty() && all_nodes(sim).any(|node| !sim.is_up(node)) {
+            self.driver.idle().miss(IdleReason::NoNode(target.to_string()));
+        }
         self.restart_all(nodes)
     }
 
