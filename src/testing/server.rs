@@ -309,6 +309,13 @@ impl Server {
         self
     }
 
+    /// Says whether the nodes compare the commands that they apply, with assertions of the type `agreement`.
+    #[track_caller]
+    pub fn compares_replicas(mut self, compares: bool) -> Self {
+        self.config.compares_replicas = set(compares);
+        self
+    }
+
     /// Sets the most memory of a node. The default is 2,048 MiB.
     #[track_caller]
     pub fn memory_mib(mut self, mebibytes: u64) -> Self {

@@ -154,7 +154,7 @@ const LAYERS: &[(&str, &str)] = &[
 ];
 
 /// The crates above the root package.
-const TOP: [&str; 3] = ["crates/features", "engines/go", "crates/playground"];
+const TOP: [&str; 4] = ["crates/features", "crates/library", "engines/go", "crates/playground"];
 
 fn manifest_of(folder: &str) -> String {
     std::fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("the manifest is there")

@@ -88,6 +88,8 @@ static TASKS: &[Task] = &[
         "the same on tokio, and its crate",
     ),
     task("designs", When::Both, examples::designs::check, "no legal design of a Raft is accused"),
+    task("library", When::Both, native::library, "the test of `init --library`, and Maelstrom's nodes")
+        .with_native_runs(),
     task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
     task("one-build", When::Gate, one_build::run, "the README's three jobs work, and share one build"),
     task("native", When::Night, native::servers, "eleven unchanged servers give equal digests anywhere")
@@ -167,6 +169,7 @@ const BEFORE_COMMIT: &[(&str, &[&str])] = &[
     ("go", &["engines/go/", ".go"]),
     ("pages", &["crates/view/src/page/", "crates/playground/", "tests/browser/"]),
     ("small-tokio-raft", &["crates/tokio/", "templates/tokio/", "examples/small-tokio-raft/"]),
+    ("library", &["crates/library/", "templates/library/", "examples/library/", "examples/maelstrom/"]),
     (
         "example-tests",
         &["examples/noraft/", "examples/openraft/", "examples/raft-rs/", "examples/small-raft/"],

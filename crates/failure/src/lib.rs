@@ -43,4 +43,4 @@ pub mod words;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
 /// digests of other versions are recognized.
-pub const SIM_VERSION: u32 = 57;
+pub const SIM_VERSION: u32 = 58;

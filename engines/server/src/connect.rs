@@ -14,6 +14,7 @@ use seaworthy_node::{
     ServerOffer,
 };
 use seaworthy_record::text::{escaped, short};
+use seaworthy_record::violation::Property;
 use seaworthy_runner::adapter::program::ForeignConfig;
 use seaworthy_runner::adapter::{self, NodeConfig};
 use seaworthy_runner::build::clients::Clients;
@@ -258,10 +259,17 @@ fn recognition(server: &Server, offer: &ServerOffer, client: &ClientDescription)
     let source = if server.operator.is_some() { "a client and an operator" } else { "a client" };
     let mut recognised = vec![format!("{source} with {}", names.join(", "))];
     recognised.extend(declarations(client, offer).map(String::from));
-    match &server.events {
+    let mut recognition = match &server.events {
         Some(lines) => Recognition::with_events(recognised, lines.declared.clone()),
         None => Recognition::opaque(recognised),
+    };
+    if server.compares_replicas {
+        recognition.recognised.push("nodes that compare the commands that they apply".into());
+        for (properties, _) in &mut recognition.unchecked {
+            properties.retain(|property| *property != Property::StateMachineSafety);
+        }
     }
+    recognition
 }
 
 /// Returns a key that a step names, and that belongs to `workload.server`.

@@ -27,6 +27,7 @@ pub(crate) fn server(operations: &[ClientOperation]) -> ConnectedServer {
         timing: (Span::from_millis(100).nanos(), timeouts),
         start_interval: Span::ZERO,
         fault_tolerance: FaultTolerance::Undeclared,
+        compares_replicas: false,
         fail_on: Vec::new(),
         events: None,
         roster: Roster::default(),

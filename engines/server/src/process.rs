@@ -12,7 +12,7 @@ use crate::task::Reconnect;
 use core::fmt::Debug;
 use seaworthy_linux::{FileResult, SocketEvent};
 use seaworthy_record::record::ProgramNote;
-use seaworthy_runner::adapter::program::{ClientStatus, Footprint, ForeignProcess, Fx};
+use seaworthy_runner::adapter::program::{ClientStatus, Footprint, ForeignProcess, Fx, count_own_message};
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
 use sim_core::program::Thread;
 use sim_core::program::tracing::Traceable;
@@ -262,6 +262,9 @@ impl<P: Program, T: Part<P>> ForeignProcess for Process<P, T> {
     }
 
     fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
+        if T::IS_NODE && socket.peer() == fx.id() {
+            count_own_message(fx);
+        }
         if self.program.take_socket_event(socket, event) {
             self.run(fx);
         }

@@ -33,6 +33,8 @@ pub struct Server {
     pub start_interval: Span,
     /// How many voters it can lose and still serve.
     pub fault_tolerance: FaultTolerance,
+    /// Whether its nodes compare the commands that they apply, and assert their agreement.
+    pub compares_replicas: bool,
     /// The kinds of warning that fail a run.
     pub fail_on: Vec<WarningKind>,
     /// How its nodes print their Raft events, if they do.

@@ -1,9 +1,8 @@
-//! The client, which sends the test's requests to the node that the simulator chooses, or to its leader.
+//! The client, which offers the test's requests and the operations of openraft.
 
-use crate::Result;
-use crate::wire::{Connection, Failure, Json, Request};
-use seaworthy::client::{Client, NoEffect, Node};
-use std::net::Ipv4Addr;
+use crate::wire::Request;
+use seaworthy::client::Client;
+use seaworthy_library::parts::api::{self, Api};
 
 /// Serves the simulator until the process ends.
 pub(crate) fn serve(has_queries: bool) {
@@ -18,42 +17,5 @@ pub(crate) fn serve(has_queries: bool) {
     if has_queries {
         client = client.query(async |to, query| to.call(Request::Query(query)).await);
     }
-
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build();
-    runtime.expect("a client can start a runtime").block_on(client.serve());
-}
-
-/// The connections for one node.
-struct Api {
-    own: Connection,
-    /// The last leader to which that node has referred the client.
-    leader: Option<(Ipv4Addr, Connection)>,
-}
-
-impl Api {
-    async fn connect(node: &Node) -> Result<Self> {
-        Ok(Self { own: Connection::open(node.ip).await?, leader: None })
-    }
-
-    async fn call(&mut self, request: Request) -> Result<Json> {
-        let mut reply = self.own.call(&request, &[]).await;
-        if let Err(Failure::NotLeader(Some(ip))) = reply {
-            reply = self.leader_at(ip).await?.call(&request, &[]).await;
-        }
-
-        reply.map_err(|failure| match failure {
-            Failure::NotLeader(_) => NoEffect(failure.to_string()).into(),
-            Failure::Unknown(_) => failure.into(),
-        })
-    }
-
-    async fn leader_at(&mut self, ip: Ipv4Addr) -> Result<&mut Connection, NoEffect> {
-        let connection = match self.leader.take() {
-            Some((known, connection)) if known == ip => connection,
-            _ => {
-                Connection::open(ip).await.map_err(|error| NoEffect(format!("no leader at {ip}: {error}")))?
-            }
-        };
-        Ok(&mut self.leader.insert((ip, connection)).1)
-    }
+    api::serve(client);
 }

@@ -1,10 +1,10 @@
 //! Describes the cluster of a test to Seaworthy.
 
 use crate::monitor::events;
-use crate::node::launch::{self, HEARTBEAT_MS, SILENCE_MS};
-use crate::stores::TestNode;
+use crate::node::timing::{HEARTBEAT_MS, SILENCE_MS};
 use seaworthy::node::Difference;
 use seaworthy::prelude::{Server, ServerRole, ServiceModel, millis};
+use seaworthy_library::parts::{TestNode, server_of};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -12,10 +12,10 @@ use std::cmp::Ordering;
 use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 
-/// RocksDB reserves more than Seaworthy's default for its first log.
-const DISK_MIB: u64 = 1_024;
-
 /// The values that a search varies, the default first. The targeted search begins with the last ones.
+///
+/// They are the number of entries between two snapshots, the number that a purge keeps although a snapshot
+/// covers them, and tokio's workers. A second worker lets blocking calls overlap, but slows a run down.
 const SETTINGS: [(&str, &[u32]); 3] =
     [("snapshot_every", &[8, 400, 12, 25]), ("entries_kept", &[2, 1_000, 0]), ("threads", &[1, 2])];
 
@@ -27,18 +27,13 @@ const SETTINGS: [(&str, &[u32]); 3] =
 /// If `node` is not the name of a function with `#[test]`, or if that test panics.
 #[track_caller]
 pub fn server<C>(node: impl Fn() -> TestNode<C> + Copy) -> Server {
-    // A mistake in that test shows here, and not as a node that cannot start.
-    _ = node();
-
     let role = ServerRole::new().count([3]).votes(true).serves_clients(true).may_exit(true);
     let [min, max] = SILENCE_MS.map(millis);
-    Server::from_test(node, [launch::TEMPLATE])
-        .client(node)
+    server_of(node)
         .role("node", role)
         .settings(SETTINGS.map(|(name, values)| (name, values.iter().copied())))
         .heartbeat(millis(HEARTBEAT_MS))
         .election_timeout(min, max)
-        .disk_mib(DISK_MIB)
         .events(events::PREFIX, &events::KINDS, &[Difference::InheritedCommitIndex])
 }
 

@@ -2,7 +2,8 @@
 //!
 //! Node ids and leader ids are the application's types, so they are read from their JSON.
 
-use crate::sample::{Sample, to_json};
+use crate::sample::Sample;
+use seaworthy_library::parts::wire::to_json;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeSet;

@@ -13,7 +13,9 @@
 //! | `monitor/` | checks the storage contract, compares the replicas, and prints Raft's events |
 //! | `facts.rs` | openraft's data in a form that is the same for all versions and type configurations |
 //! | `sample/` | compares the application's entries, answers and states |
-//! | `wire.rs`, `snapshots.rs` | the messages between processes; the bytes of a snapshot |
+//! | `wire.rs`, `snapshots.rs` | the requests between processes; the bytes of a snapshot |
+//!
+//! The processes, their connections and the ledger are the parts of `seaworthy-library`.
 
 #![cfg_attr(not(any(feature = "v0_9", feature = "v0_10")), allow(dead_code, reason = "no version uses it"))]
 
@@ -34,7 +36,8 @@ mod wire;
 pub use cluster::{NoModel, UncheckedAnswer, server};
 pub use node::Application;
 pub use seaworthy;
-pub use stores::{Stores, TestNode};
+pub use seaworthy_library::TestNode;
+pub use stores::Stores;
 
 /// The result of a function that a test supplies. `?` converts any error.
 pub type Result<T, E = Box<dyn std::error::Error + Send + Sync>> = std::result::Result<T, E>;

@@ -7,28 +7,18 @@ use crate::sample::Sample;
 use crate::snapshots::{Codec, is};
 use crate::wire::{Json, decode, encode};
 use crate::{LocalFuture, Result, client};
+use seaworthy_library::parts::{Part, TestNode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use std::any::type_name;
-use std::marker::PhantomData;
 use std::path::Path;
-use std::process::{ExitCode, Termination};
 use std::rc::Rc;
 
 /// The log store and the state machine of an application. The function `stores` creates it.
 #[must_use = "end the test with `serve`"]
 pub struct Stores<A: Application> {
     setup: Setup<A>,
-}
-
-/// The result of the test that each node runs. `C` is the application's type configuration.
-pub struct TestNode<C>(PhantomData<fn() -> C>);
-
-impl<C> Termination for TestNode<C> {
-    fn report(self) -> ExitCode {
-        ExitCode::SUCCESS
-    }
 }
 
 #[expect(private_bounds, reason = "only this crate connects a version of openraft")]
@@ -131,13 +121,10 @@ impl<A: Version> Stores<A> {
         let ids = [0, 1, 2].map(|number| (setup.member)(number).0);
         assert!(ids.is_sorted_by(|one, next| one < next), "the ids of `members` must ascend");
 
-        if let Some(launch) = node::launch::Launch::of_this_process() {
-            node::run(setup, launch);
-        }
-        if std::env::var_os("SEAWORTHY_CLIENT").is_some_and(|value| value == "1") {
-            client::serve(setup.readers.query.is_some());
-        }
-        TestNode(PhantomData)
+        TestNode::play(|part| match part {
+            Part::Node(launch) => node::run(setup, launch),
+            Part::Client => client::serve(setup.readers.query.is_some()),
+        })
     }
 }
 

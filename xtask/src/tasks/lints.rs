@@ -38,6 +38,8 @@ pub(crate) fn clippy(job: &Job) -> Result<()> {
     // The store of the guide is one file without a package.
     let store = "--edition 2024 examples/tiny-store/store.rs";
     job.run(&mut job.command("rustfmt", &format!("--check {store}")))?;
+    // A build script joins the files of this template, so Cargo does not format them.
+    job.run(&mut job.command("rustfmt", "--check --edition 2024 templates/library/files.rs"))?;
     job.run(&mut job.command("clippy-driver", &format!("{store} --emit metadata --out-dir $TMP -D warnings")))
         .map(drop)
 }
@@ -53,7 +55,7 @@ pub(crate) fn features(job: &Job) -> Result<()> {
 }
 
 pub(crate) fn rustdoc(job: &Job) -> Result<()> {
-    for packages in ["", "-p seaworthy-features -p seaworthy-tokio"] {
+    for packages in ["", "-p seaworthy-features -p seaworthy-library -p seaworthy-tokio"] {
         let mut command =
             job.command("cargo", &format!("doc --quiet --locked --profile gate --no-deps {packages}"));
         job.run(command.env("RUSTDOCFLAGS", "-D warnings"))?;

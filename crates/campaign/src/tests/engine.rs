@@ -51,6 +51,7 @@ pub(super) fn server(name: &str) -> Server {
         timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
         start_interval: Span::from_millis(1),
         fault_tolerance: seaworthy_node::FaultTolerance::Undeclared,
+        compares_replicas: false,
         fail_on: Vec::new(),
         events: None,
         roster: Default::default(),

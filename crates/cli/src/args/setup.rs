@@ -9,8 +9,8 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// Directory for the files [default: scenarios; with --adapter, my-raft, or . for Go; with --proptest,
-    /// raft-tests; with --server, .; with --go-module, .seaworthy-go]
+    /// Directory for the files [default: scenarios; with --adapter, my-raft, or . for Go; with --proptest or
+    /// --library, raft-tests; with --server, .; with --go-module, .seaworthy-go]
     #[arg(value_name = "DIR")]
     pub(crate) folder: Option<PathBuf>,
     /// Copy this example in place of the first scenario, such as example:figure_8
@@ -19,6 +19,9 @@ pub(crate) struct Init {
     /// Write a Cargo package with a property test. With --server, write a test that runs your server
     #[arg(long, conflicts_with = "client")]
     pub(crate) proptest: bool,
+    /// Write a Cargo package that tests a Raft library unchanged, around a small Raft for you to replace
+    #[arg(long, conflicts_with_all = ["from", "proptest", "adapter", "server", "go_module"])]
+    pub(crate) library: bool,
     /// Write an adapter around a small Raft for you to replace. For Go, write one file into your package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     pub(crate) adapter: Option<Adapter>,

@@ -95,6 +95,7 @@ pub fn is_worth_a_search(capsule: &Capsule) -> bool {
             capsule.violation.rule_id(),
             Some(
                 RuleId::AppliedOtherCommand
+                    | RuleId::ReplicasDisagree
                     | RuleId::StatesDiffer
                     | RuleId::StaleRead
                     | RuleId::ExecutedTwice

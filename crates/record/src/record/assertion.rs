@@ -14,6 +14,9 @@ pub enum AssertionKind {
     Reachable,
     /// No run reaches it.
     Unreachable,
+    /// Its condition is true whenever it is reached, and says that the node has applied the same commands as
+    /// the others.
+    Agreement,
 }
 
 /// An assertion that a server has reached.
@@ -34,10 +37,11 @@ pub struct Assertion {
 }
 
 impl Assertion {
-    /// Returns whether it is a false `Always` or an `Unreachable`.
+    /// Returns whether it is a false `Always` or `Agreement`, or an `Unreachable`.
     #[must_use]
     pub const fn is_broken(&self) -> bool {
-        !self.holds && matches!(self.kind, AssertionKind::Always | AssertionKind::Unreachable)
+        use AssertionKind::{Agreement, Always, Unreachable};
+        !self.holds && matches!(self.kind, Always | Unreachable | Agreement)
     }
 
     /// Returns whether it is broken without an excuse.

@@ -96,6 +96,8 @@ rules_with_conformance! {
         WrongAnswer "wrong_answer" Safety {
             index: u64, call: String, answer: String, expected: String, state: String
         }
+        /// A server that compares its replicas has found the difference that `details` describes.
+        ReplicasDisagree "replicas_disagree" Safety { details: String }
         /// The node applied `index` in place of `next`.
         AppliedOutOfOrder "applied_out_of_order" Safety { index: u64, next: u64 }
         /// The node applied `index`, above its `commit` index.

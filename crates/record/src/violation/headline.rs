@@ -154,6 +154,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         Undecided => ("The check for linearizability gave up", ""),
 
         Panicked => ("panicked", ""),
+        ReplicasDisagree => ("differs from another replica",
+            "All nodes apply the same commands in the same order (Raft §5.4.3)."),
         ServerAssertion => ("failed an assertion", "The server's own assertions hold."),
         NoVerdict => ("The run has no verdict",
             "A run passes or fails only if it can be simulated to its end, and repeated."),

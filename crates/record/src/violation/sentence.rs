@@ -474,7 +474,7 @@ impl Facts {
             | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }
             | MessageLost { .. } | MessageInvented { .. } | MessageDuplicated { .. }
             | MessagesReordered { .. } | ClientAssertion { .. } | ServerAssertion { .. }
-            | ServerWarning { .. } => self.outside_sentence(subject),
+            | ReplicasDisagree { .. } | ServerWarning { .. } => self.outside_sentence(subject),
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
             | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }

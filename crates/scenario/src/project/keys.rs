@@ -94,6 +94,8 @@ keys! {
         start_interval: Span,
         /// How many voters it can lose and still serve.
         fault_tolerance: Tolerance,
+        /// Whether its nodes compare the commands that they apply.
+        compares_replicas: bool,
         /// The commands that prepare a new disk.
         before: List<Words>,
         /// What the server may read.

@@ -140,6 +140,7 @@ impl Object {
 
         let (kind, holds) = match fields.assert_type {
             Type::Always => (AssertionKind::Always, fields.condition),
+            Type::Agreement => (AssertionKind::Agreement, fields.condition),
             Type::Sometimes => (AssertionKind::Sometimes, fields.condition),
             Type::Reachability if fields.must_hit => (AssertionKind::Reachable, true),
             Type::Reachability => (AssertionKind::Unreachable, false),
@@ -198,6 +199,8 @@ enum Type {
     Always,
     Sometimes,
     Reachability,
+    /// Our own, which no SDK writes.
+    Agreement,
 }
 
 #[derive(Deserialize)]

@@ -87,6 +87,8 @@ pub struct ResolvedConfig {
     pub start_interval: Span,
     /// How many voters it can lose and still serve.
     pub fault_tolerance: FaultTolerance,
+    /// Whether its nodes compare the commands that they apply.
+    pub compares_replicas: bool,
     /// The kinds of warning that fail a run, in order.
     pub fail_on: Vec<WarningKind>,
     /// How its nodes print their Raft events, if they do.
@@ -169,6 +171,9 @@ impl ResolvedConfig {
         if self.fault_tolerance != FaultTolerance::Undeclared {
             essence = json!([essence, { "fault_tolerance": self.fault_tolerance.of(NODES_MAX.into()) }]);
         }
+        if self.compares_replicas {
+            essence = json!([essence, { "compares_replicas": true }]);
+        }
         essence.to_string()
     }
 
@@ -187,6 +192,7 @@ impl ResolvedConfig {
             timing: self.timing(),
             start_interval: self.start_interval,
             fault_tolerance: self.fault_tolerance,
+            compares_replicas: self.compares_replicas,
             fail_on: self.fail_on.clone(),
             events: self.events.clone(),
             roster: self.roster(),

@@ -1,13 +1,11 @@
 //! Finds the files that a snapshot has changed. If a broken rule names them, Seaworthy's report shows their
 //! lost operations, and not a harmless loss in the log.
 
+use seaworthy_library::parts::process::DIRECTORY;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
-
-/// The directory of the stores.
-pub(crate) const DIRECTORY: &str = "/data";
 
 /// The most files that a report names.
 const NAMES_MAX: usize = 8;

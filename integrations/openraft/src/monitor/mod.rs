@@ -6,7 +6,6 @@
 mod contract;
 pub(crate) mod events;
 pub(crate) mod files;
-mod ledger;
 mod report;
 
 use crate::facts::{Entry, LogId, Names, Position, StoredLog, Vote, next_index};
@@ -15,8 +14,9 @@ pub(crate) use contract::Removal;
 use contract::{Breach, Contract, Step};
 use events::Events;
 use files::Listing;
-use ledger::{Ledger, Subject};
 use report::{report, warn};
+use seaworthy_library::parts::ledger::Ledger;
+use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -27,6 +27,15 @@ const NOT_OLDER: &str = "RaftStateMachine::get_current_snapshot: it never goes b
 const REPLACED: &str = "RaftStateMachine::install_snapshot: the state machine moves to the snapshot";
 
 const SORT_OR_IGNORE: &str = ", so sort the items or use `.ignore_order()` if that has no meaning";
+
+/// A value that is the same on all replicas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Subject {
+    /// The answer for the entry at this index.
+    Answer(u64),
+    /// The state after this many entries.
+    State(u64),
+}
 
 /// Why a replica's state is compared.
 #[derive(Clone, Copy)]
@@ -81,7 +90,7 @@ pub(crate) struct NewestSnapshot {
 }
 
 struct Records {
-    ledger: Ledger,
+    ledger: Ledger<Subject, Sample>,
     contract: Contract,
     events: Events,
     newest_snapshot: Option<NewestSnapshot>,

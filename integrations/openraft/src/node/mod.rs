@@ -3,29 +3,28 @@
 //! An error of the stores becomes a panic, and a panic ends the process. Seaworthy expects that after a disk
 //! fault, and otherwise fails the run. An ordinary exit is only a warning, and the node starts again.
 
-pub(crate) mod launch;
 pub(crate) mod machine;
+pub(crate) mod timing;
+
+pub(crate) use process::or_stop;
 
 use crate::facts::{LogId, Names, Position, StoredLog, next_index, to_value};
-use crate::monitor::files::DIRECTORY;
 use crate::monitor::{ComparedOrder, Monitor};
 use crate::snapshots::Codec;
-use crate::wire::{Connection, Failure, Json, PORT, Reply, Request, encode};
+use crate::wire::{Failure, Json, Reply, Request, encode};
 use crate::{LocalFuture, Result};
-use launch::Launch;
 use machine::{Readers, SharedMachine};
+use seaworthy_library::parts::launch::Launch;
+use seaworthy_library::parts::process::{self, DIRECTORY};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::fs::{self, File};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use std::{io, panic, process};
-use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 
 /// openraft 0.9.26 stops with this error if it wants to send a snapshot to a follower that has just shown a
@@ -124,7 +123,8 @@ impl<A: Application> Context<A> {
 
     /// Returns the members with which this node initialises Raft. All initial members name the same ones.
     pub(crate) fn initial_members(&self) -> Option<BTreeMap<A::NodeId, A::Node>> {
-        Some(self.launch.initial_members()?.into_iter().map(|number| self.nodes[number].clone()).collect())
+        let members = self.launch.members().into_iter().map(|number| self.nodes[number].clone());
+        (!self.launch.joining).then(|| members.collect())
     }
 
     /// Delays every second build of a snapshot, as a busy runtime may. The state machine applies further
@@ -138,11 +138,6 @@ impl<A: Application> Context<A> {
     pub(crate) fn ip_of(&self, id: &A::NodeId) -> Ipv4Addr {
         self.launch.ips[self.nodes.iter().position(|(other, _)| other == id).expect("only our nodes join")]
     }
-}
-
-/// Returns the value of a result, or ends the process with a panic that names the failed `call`.
-pub(crate) fn or_stop<T>(call: &str, result: Result<T, impl Display>) -> T {
-    result.unwrap_or_else(|error| panic!("{call} failed: {error}"))
 }
 
 /// Names the call `Raft::new`. openraft applies the entries up to the `committed` one in it, and fails if
@@ -159,34 +154,25 @@ pub(crate) fn name_of_start(committed: Option<LogId>, log: &StoredLog, machine: 
 
 /// Runs the node until the process ends.
 pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
-    let print_panic = panic::take_hook();
-    panic::set_hook(Box::new(move |panic| {
-        print_panic(panic);
-        process::exit(101);
-    }));
-
-    assert!(launch.threads > 0, "the setting `threads` must be at least 1");
-    // Stores may call `block_in_place`, which needs this kind of runtime.
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().worker_threads(launch.threads).enable_all().build();
-    let reason = or_stop("starting tokio", runtime).block_on(start_and_serve(setup, launch));
+    let threads = launch.setting("threads");
+    assert!(threads > 0, "the setting `threads` must be at least 1");
+    let reason = process::run(Some(threads), start_and_serve(setup, launch));
     assert!(
         !reason.contains(NO_SNAPSHOT),
         "RaftStateMachine::get_current_snapshot returned `None`, but a follower needs a snapshot: {reason}"
     );
     assert!(reason.contains(OWN_BUG_OF_OPENRAFT), "Raft has stopped: {reason}");
     eprintln!("Error: a bug of openraft, not of the stores, has stopped Raft: {reason}");
-    process::exit(1)
+    std::process::exit(1)
 }
 
 /// Returns why Raft has stopped.
 async fn start_and_serve<A: Version>(setup: Setup<A>, launch: Launch) -> String {
     let nodes = Vec::from_iter((0..launch.ips.len() as u64).map(setup.member));
     let names = Names(nodes.iter().map(|(id, _)| to_value(id)).collect());
-    let has_new_disk = !or_stop("looking for the directory", fs::exists(DIRECTORY));
-    let monitor = Monitor::open(launch.number, names, has_new_disk, setup.compared_order);
+    let monitor = Monitor::open(launch.number, names, process::has_new_disk(), setup.compared_order);
 
-    or_stop("creating the directory", create_directory());
+    process::create_directory();
     let (log, machine) = or_stop("opening the stores", (setup.open)(DIRECTORY.into()).await);
     let (machine, readers) = SharedMachine::new(machine, setup.readers);
     let context = Arc::new(Context::<A> {
@@ -201,39 +187,17 @@ async fn start_and_serve<A: Version>(setup: Setup<A>, launch: Launch) -> String 
 
     let serve = async {
         let raft = Arc::new(A::start(log, Arc::clone(&context)).await);
-        let listener = or_stop("listening", TcpListener::bind((Ipv4Addr::UNSPECIFIED, PORT)).await);
-        tokio::spawn(accept(listener, Arc::clone(&raft), Arc::clone(&context)));
+        let shared = (Arc::clone(&raft), Arc::clone(&context));
+        process::listen(move |request, bytes| {
+            let (raft, context) = shared.clone();
+            async move { answer(request, bytes, &*raft, &context).await }
+        })
+        .await;
         raft.stopped().await
     };
     tokio::select! {
         reason = serve => reason,
         () = readers => unreachable!("the context keeps the readers running"),
-    }
-}
-
-/// Creates the directory of the stores, so that no crash can lose it.
-fn create_directory() -> io::Result<()> {
-    fs::create_dir_all(DIRECTORY)?;
-    File::open("/")?.sync_all()
-}
-
-async fn accept<A: Version>(listener: TcpListener, raft: Arc<A::Raft>, context: Arc<Context<A>>) {
-    loop {
-        if let Ok(connection) = listener.accept().await.and_then(|(stream, _)| Connection::new(stream)) {
-            tokio::spawn(answer_all(connection, Arc::clone(&raft), Arc::clone(&context)));
-        }
-    }
-}
-
-async fn answer_all<A: Version>(
-    mut connection: Connection,
-    raft: Arc<A::Raft>,
-    context: Arc<Context<A>>,
-) -> io::Result<()> {
-    loop {
-        let (request, bytes) = connection.receive().await?;
-        let reply = answer(request, bytes, &*raft, &context).await;
-        connection.send(&reply, &[]).await?;
     }
 }
 

@@ -5,6 +5,7 @@ mod order;
 mod tests;
 
 use order::Order;
+use seaworthy_library::parts::wire::to_json;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -73,12 +74,6 @@ pub(crate) fn keeps_order<T: Serialize + DeserializeOwned>(value: &T) -> bool {
     let sample = Sample::of(value);
     let is_same = |copy: T| Sample::of(&copy).difference(&sample) != Some(Difference::Order);
     (0..COPIES).all(|_| serde_json::from_str(&json).is_ok_and(is_same))
-}
-
-pub(crate) fn to_json<T: Serialize>(value: &T) -> String {
-    serde_json::to_string(value).unwrap_or_else(|error| {
-        panic!("the test needs `{}` as JSON, but {error}", std::any::type_name::<T>())
-    })
 }
 
 fn hash(value: &Value) -> u64 {

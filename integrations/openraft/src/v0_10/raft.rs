@@ -7,7 +7,7 @@ use super::responders::Responders;
 use super::{OnOpenraft, SupportedConfig};
 use crate::facts::next_index;
 use crate::monitor::Occasion;
-use crate::node::launch::{ELECTION_TIMEOUT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
+use crate::node::timing::{ELECTION_TIMEOUT_MS, SNAPSHOT_TIMEOUT_MS, heartbeat_ms};
 use crate::node::{Application, Context, Replica, Version, done, name_of_start, or_stop, reply};
 use crate::sample::Sample;
 use crate::snapshots::from_bytes;
@@ -20,17 +20,18 @@ use openraft::storage::{RaftLogStorage, RaftStateMachine, Snapshot};
 use openraft::{Config, LogIdOptionExt, Raft, ReadPolicy, SnapshotPolicy};
 use openraft_0_10 as openraft;
 use serde_json::json;
+use seaworthy_library::parts::launch::Launch;
 use std::sync::Arc;
 use tokio::fs::{self, File};
 
 fn config(launch: &Launch) -> Config {
     Config {
-        heartbeat_interval: launch.heartbeat_ms(),
+        heartbeat_interval: heartbeat_ms(launch),
         election_timeout_min: ELECTION_TIMEOUT_MS[0],
         election_timeout_max: ELECTION_TIMEOUT_MS[1],
         install_snapshot_timeout: SNAPSHOT_TIMEOUT_MS,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(launch.snapshot_every),
-        max_in_snapshot_log_to_keep: launch.entries_kept,
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(launch.setting("snapshot_every")),
+        max_in_snapshot_log_to_keep: launch.setting("entries_kept"),
         ..Config::default()
     }
 }

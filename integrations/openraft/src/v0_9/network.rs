@@ -3,7 +3,7 @@
 use super::{Context, SupportedConfig};
 use crate::node::or_stop;
 use crate::snapshots::to_bytes;
-use crate::wire::{Failure, Peer, Request, encode};
+use crate::wire::{CALL_LIMIT, Failure, Peer, Request, encode};
 use openraft::error::{
     Fatal, InstallSnapshotError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable,
 };
@@ -31,7 +31,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftNetwo
     type Network = Link<C, L, M>;
 
     async fn new_client(&mut self, target: C::NodeId, _: &C::Node) -> Self::Network {
-        Link { peer: Peer::new(self.0.ip_of(&target)), context: self.0.clone() }
+        Link { peer: Peer::new(self.0.ip_of(&target), CALL_LIMIT), context: self.0.clone() }
     }
 }
 

@@ -5,7 +5,7 @@ use super::machine::{MonitoredMachine, snapshot_position};
 use super::network::Network;
 use super::{OnOpenraft, SupportedConfig};
 use crate::monitor::Occasion;
-use crate::node::launch::{ELECTION_TIMEOUT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
+use crate::node::timing::{ELECTION_TIMEOUT_MS, SNAPSHOT_TIMEOUT_MS, heartbeat_ms};
 use crate::node::{Application, Context, Replica, Version, done, name_of_start, or_stop, reply};
 use crate::snapshots::{cast, from_bytes};
 use crate::wire::{Failure, Reply, Request, decode};
@@ -13,6 +13,7 @@ use openraft::error::{InitializeError, RaftError};
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{ChangeMembers, Config, LogIdOptionExt, Raft, RaftTypeConfig, Snapshot, SnapshotPolicy};
 use openraft_0_9 as openraft;
+use seaworthy_library::parts::launch::Launch;
 use std::marker::PhantomData;
 use std::sync::Arc;
 use tokio::io::AsyncSeek;
@@ -20,12 +21,12 @@ use tokio::sync::watch;
 
 fn config(launch: &Launch) -> Config {
     Config {
-        heartbeat_interval: launch.heartbeat_ms(),
+        heartbeat_interval: heartbeat_ms(launch),
         election_timeout_min: ELECTION_TIMEOUT_MS[0],
         election_timeout_max: ELECTION_TIMEOUT_MS[1],
         install_snapshot_timeout: SNAPSHOT_TIMEOUT_MS,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(launch.snapshot_every),
-        max_in_snapshot_log_to_keep: launch.entries_kept,
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(launch.setting("snapshot_every")),
+        max_in_snapshot_log_to_keep: launch.setting("entries_kept"),
         ..Config::default()
     }
 }

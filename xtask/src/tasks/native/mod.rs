@@ -3,6 +3,7 @@
 mod findings;
 mod go_tests;
 mod known_bugs;
+mod library;
 mod packages;
 mod repeat;
 mod rust_client;
@@ -22,6 +23,7 @@ use std::time::Duration;
 pub(crate) use findings::run as findings;
 pub(crate) use go_tests::run as go_tests;
 pub(crate) use known_bugs::{check_scenarios as known_scenarios, measure as known_bugs};
+pub(crate) use library::run as library;
 pub(crate) use repeat::run as servers;
 pub(crate) use rust_client::run as rust_client;
 pub(crate) use stores::run as stores;

@@ -5,6 +5,7 @@
 #[cfg(test)]
 mod agreement;
 mod appends;
+mod assertions;
 mod conclusion;
 mod exits;
 mod leases;
@@ -160,11 +161,7 @@ impl Outside {
                 ProgramNote::Client(note) => self.client_note(stamp, process, note, violations),
                 ProgramNote::Printed(line) => self.last_lines.get_or_default(process).add(stamp.at, line),
                 ProgramNote::Assertion(assertion) if assertion.is_violation() => {
-                    violations.add(Property::NoPanic, stamp, process, || Facts::ServerAssertion {
-                        message: assertion.message.to_string(),
-                        location: assertion.location.to_string(),
-                        details: assertion.details.to_string(),
-                    });
+                    assertions::report(assertion, stamp, process, violations);
                 }
                 _ => {}
             },

@@ -100,7 +100,7 @@ impl Specification {
             self.shared.has_acknowledgements && cluster.those(|node| node.commit > 1).count() > 1;
         let shows = |shown| self.protocols.iter().any(|protocol| protocol.shown == shown);
         if shows(Shown::Messages) {
-            Some("the program shows neither its role nor its exact log")
+            Some("the nodes do not show their roles")
         } else if shows(Shown::Roles) {
             Some("the program does not show its exact log")
         } else if self.shared.has_undescribed_messages {

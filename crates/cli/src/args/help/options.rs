@@ -6,7 +6,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 /// The options that most users of a command need. A command without a row shows all of its own.
 const USUAL: [(&str, &[&str]); 17] = [
-    ("init", &["proptest", "adapter", "server"]),
+    ("init", &["proptest", "library", "adapter", "server"]),
     ("check-node", &["skip", "node-command", "go"]),
     ("exec", &["node", "folder", "env", "directory", "strace"]),
     ("run", &["seed", "seeds", "view", "html"]),

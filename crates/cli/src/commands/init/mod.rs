@@ -1,4 +1,4 @@
-//! `seaworthy init`: writes a first scenario, adapter, client or property test.
+//! `seaworthy init`: writes a first scenario, adapter, client or test.
 //!
 //! It never replaces a user's file.
 
@@ -154,6 +154,24 @@ fn property_test() -> Vec<(&'static str, String)> {
     vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template("first_test.rs"))]
 }
 
+/// Does the same for a test of a Raft library.
+fn library_test() -> Vec<(&'static str, String)> {
+    let package = manifest("raft-tests", &own_crate("library")) + &template("library/dependencies.toml");
+    let profile = server_profile() + &template("library/profile.toml");
+    vec![
+        ("Cargo.toml", format!("{package}\n{profile}")),
+        ("tests/simulation/main.rs", template("library/main.rs")),
+        ("tests/simulation/raft.rs", template("tokio/raft.rs")),
+        ("tests/simulation/files.rs", template("library/files.rs")),
+    ]
+}
+
+/// Returns the profile of a test that runs a server. Its runs take seconds, so optimisation soon pays.
+fn server_profile() -> String {
+    template("test_profile.toml").replace("opt-level = 1", "opt-level = 2")
+        + &template("server/test_profile.toml")
+}
+
 /// Returns the settings for other tools that a Cargo package lacks. Those of the user stay.
 fn missing_settings(folder: &Path, has_tests: bool) -> Vec<(PathBuf, String)> {
     let mut files = vec![(folder.join(".gitignore"), format!("/target/\n{FOLDER}/\n"))];
@@ -185,10 +203,12 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
     }
 
     let copy = args.from.as_deref().map(copy_of).transpose()?;
-    let is_go = copy.is_none() && !args.proptest && edition.has_go() && go::is_package(package);
+    let is_test = args.proptest || args.library;
+    let is_go = copy.is_none() && !is_test && edition.has_go() && go::is_package(package);
     let kind = args.adapter.or_else(|| is_go.then_some(Adapter::Go));
     let (default, files) = match (kind, &copy) {
         (Some(kind), _) => (if kind == Adapter::Go { "." } else { NODE }, adapter(kind, package, edition)?),
+        _ if args.library => ("raft-tests", library_test()),
         _ if args.proptest => ("raft-tests", property_test()),
         (_, Some((name, text))) => ("scenarios", vec![(name.as_str(), text.clone())]),
         (_, None) => ("scenarios", vec![("first.jsonc", template("first.jsonc"))]),
@@ -198,13 +218,13 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
     let mut files: Vec<(PathBuf, String)> =
         files.into_iter().map(|(name, text)| (folder.join(name), text)).collect();
     check_new(&files)?;
-    if !args.proptest && kind.is_none() {
+    if !is_test && kind.is_none() {
         files.push((folder.join(SCHEMA), Bundle::installed().schema.to_string()));
     }
 
-    let is_cargo_package = args.proptest || matches!(kind, Some(Adapter::Rust | Adapter::Tokio));
+    let is_cargo_package = is_test || matches!(kind, Some(Adapter::Rust | Adapter::Tokio));
     if is_cargo_package {
-        files.extend(missing_settings(folder, args.proptest));
+        files.extend(missing_settings(folder, is_test));
     }
 
     write_all(&files, output)?;
@@ -230,7 +250,7 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
             output.next(&format!("{seaworthy} check-node --node {NODE} --project {project}"))?;
         }
         Some(Adapter::Go) => output.next(&format!("{seaworthy} nodes --go {}", quoted(&argument(folder))))?,
-        None if args.proptest => output.next_two(&enter, "cargo test")?,
+        None if is_test => output.next_two(&enter, "cargo test")?,
         None => {
             let replay = Replay { program: program(), scenario: Some(first), ..Replay::default() };
             output.next(&replay.command("run", None))?;

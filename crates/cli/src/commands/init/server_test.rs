@@ -3,7 +3,7 @@
 //! The manifest is the user's, so its dependencies are printed, and its long profile goes into a file.
 
 use super::cargo::{NO_PACKAGE, Package};
-use super::{check_new, simulator, template, warn_without_sources, write_all};
+use super::{check_new, server_profile, simulator, template, warn_without_sources, write_all};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::{argument, quoted};
@@ -38,9 +38,9 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
     check_new(&[(folder.join("tests/simulation/main.rs"), String::new())])?;
     write_all(&files, output)?;
 
-    // Runs of a server take seconds, so optimisation soon pays.
-    let profile = template("test_profile.toml").replace("opt-level = 1", "opt-level = 2")
-        + &template("server/test_profile.toml");
+    let advice = "# The server spends much of a run in its own code. To make that faster, add its package and \
+                  its busiest dependencies:\n# tokio.opt-level = 1\n";
+    let profile = server_profile() + advice;
     let profile_path = folder.join(FOLDER).join("profile.toml");
     // The manifest may lack its last line break.
     write_all(&[(profile_path.clone(), format!("\n{profile}"))], output)?;

@@ -32,7 +32,7 @@ impl AssertionCounts {
 
     /// Notes an assertion within one run. `holds` is `None` if the server only declares it.
     pub(super) fn note(&mut self, kind: AssertionKind, message: &str, holds: Option<bool>) {
-        if kind != AssertionKind::Unreachable {
+        if !matches!(kind, AssertionKind::Unreachable | AssertionKind::Agreement) {
             let runs = self.0.entry(message.to_string()).or_default();
             runs.reached |= u64::from(holds.is_some());
             runs.held |= u64::from(holds == Some(true));

@@ -5,7 +5,8 @@
 //! Nothing else counts, so a run floods at the same event on every machine.
 //!
 //! `observers/stats/floods/` counts the messages. The events are counted here, before they are recorded,
-//! because a single step of a program can print millions of them.
+//! because a single step of a program can print millions of them. So are the segments that a node sends to
+//! itself, which have no records.
 
 use super::{Fx, page};
 use seaworthy_record::text::{short, time};
@@ -139,18 +140,31 @@ impl Bucket {
     }
 }
 
-/// The run state extension that counts the Raft events of the nodes.
+/// The run state extension that counts the Raft events of the nodes, and their messages to themselves.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EventMeter {
     allowance: Allowance,
+    /// The same for the messages, unless the scenario has a limit of its own.
+    own_messages: Option<Allowance>,
     calls: u64,
     buckets: SmallMap<ProcessId, Bucket>,
+    loopbacks: SmallMap<ProcessId, Bucket>,
     pub(crate) flood: Option<Flood>,
 }
 
 impl EventMeter {
-    pub(crate) fn new(allowance: Allowance) -> Self {
-        Self { allowance, ..Self::default() }
+    pub(crate) fn new(allowance: Allowance, own_messages: Option<Allowance>) -> Self {
+        Self { allowance, own_messages, ..Self::default() }
+    }
+
+    fn count_own_message(&mut self, node: ProcessId, now: VirtualTime) {
+        let Some(allowance) = self.own_messages else { return };
+        let progress = Progress { now, calls: self.calls };
+        let bucket = self.loopbacks.get_or_default(node);
+        if self.flood.is_none() && bucket.add(1, allowance, progress) {
+            let what = format!("node {node} and itself exchanged {}", bucket.describe("messages", progress));
+            self.flood = Some(Flood { hindrance: Hindrance::MessageFlood, node: Some(node), what });
+        }
     }
 
     /// Counts the line of an event. Returns false from the first flood on.
@@ -173,6 +187,13 @@ pub fn count_call(fx: Fx<'_, '_>) {
     page::<EventMeter>(fx).calls += 1;
 }
 
+/// Counts an event of a connection from a node to itself. A flood ends the run without a verdict.
+pub fn count_own_message(fx: Fx<'_, '_>) {
+    let node = fx.id();
+    let now = fx.now();
+    page::<EventMeter>(fx).count_own_message(node, now);
+}
+
 /// Counts the line of a Raft event, and returns whether it may be recorded. A flood kills the process,
 /// and ends the run without a verdict.
 pub fn admit_event(line: &str, fx: Fx<'_, '_>) -> bool {
@@ -193,7 +214,7 @@ mod tests {
     const NODE: ProcessId = ProcessId(1);
 
     fn meter() -> EventMeter {
-        EventMeter::new(Allowance::of_messages(Span::from_millis(100), 0).for_events(3, 0))
+        EventMeter::new(Allowance::of_messages(Span::from_millis(100), 0).for_events(3, 0), None)
     }
 
     /// Returns how many of `count` events are admitted, if one is printed every `gap` nanoseconds.
@@ -223,9 +244,22 @@ mod tests {
     fn a_node_that_catches_up_may_print_each_large_value() {
         let size = 300_000;
         let mut meter =
-            EventMeter::new(Allowance::of_messages(Span::from_millis(100), size).for_events(3, size));
+            EventMeter::new(Allowance::of_messages(Span::from_millis(100), size).for_events(3, size), None);
         meter.calls = 1_000;
         assert_eq!(admitted(&mut meter, 2_000, size as usize, 0), 2_000);
+    }
+
+    #[test]
+    fn a_node_floods_itself_only_above_the_rate_of_messages() {
+        let floods = |gap: u64| {
+            let mut meter =
+                EventMeter::new(Allowance::default(), Some(Allowance::of_messages(Span::ZERO, 0)));
+            (0..100_000)
+                .for_each(|index| meter.count_own_message(NODE, VirtualTime::from_nanos(index * gap)));
+            meter.flood.map(|flood| flood.hindrance)
+        };
+        assert_eq!(floods(50_000), Some(Hindrance::MessageFlood));
+        assert_eq!(floods(200_000), None);
     }
 
     #[test]

@@ -18,7 +18,7 @@ pub use deaths::{
     beyond_limit, die, has_run_away, invalid, invalid_action, leave_without_verdict, panic_report,
 };
 pub(crate) use floods::{Allowance, Bucket, EventMeter, Flood, Progress};
-pub use floods::{admit_event, count_call};
+pub use floods::{admit_event, count_call, count_own_message};
 pub(crate) use kept::Kept;
 pub use kept::{Footprint, KeptStarts};
 pub(crate) use notebook::NoVerdictReason;

@@ -124,6 +124,7 @@ fn resolve_role(keys: &ServerConfig) -> Result<ResolvedConfig, ConfigError> {
         disk: keys.disk.as_ref().map(limit).transpose()?,
         start_interval: Span::from_nanos(keys.start_interval.as_ref().map_or(Ok(0), interval_ns)?),
         fault_tolerance: keys.fault_tolerance.as_ref().map(fault_tolerance).unwrap_or_default(),
+        compares_replicas: keys.compares_replicas.as_ref().is_some_and(|key| key.value),
         fail_on: keys.fail_on.as_ref().map(warning_kinds).transpose()?.unwrap_or_default(),
         events: keys.events.as_ref().map(events::resolve).transpose()?,
         ..ResolvedConfig::default()

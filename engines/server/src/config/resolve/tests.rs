@@ -77,6 +77,7 @@ fn each_key_sets_its_value() {
         ("fault_tolerance = 'minority'", |it| it.fault_tolerance == FaultTolerance::Minority),
         ("disk = '1MiB'", |it| it.disk == Some(1 << 20)),
         ("memory = '1024 GiB'", |it| native(it).memory == Some(1 << 40)),
+        ("compares_replicas = true", |it| it.compares_replicas),
         ("panics = 'fail'", |it| !native(it).catches_panics),
         ("panics = 'warn'", |it| native(it).catches_panics),
         ("version = '2'", |it| it.version.as_deref() == Some("2")),

@@ -1,36 +1,33 @@
 //! Keeps what no crash may lose in the simulator's `/dev/ledger`, which all nodes share.
 //!
 //! Each line is a key, a space and JSON. The key of a node's own steps is its number. That of the values
-//! which all replicas must agree on is `*`.
+//! which all nodes must agree on is `*`.
 
-use super::contract::Step;
-use crate::sample::{Sample, to_json};
-use serde::{Deserialize, Serialize};
+use super::wire::to_json;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Read, Write};
 
 const SHARED: &str = "*";
 
-/// A value that is the same on all replicas.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) enum Subject {
-    /// The answer for the entry at this index.
-    Answer(u64),
-    /// The state after this many entries.
-    State(u64),
-}
-
-pub(super) struct Ledger {
+/// The ledger as one node uses it. All nodes should have the same `Value` for a `Subject`.
+pub struct Ledger<Subject, Value> {
     file: File,
     node: usize,
     /// The first value for each subject, with the node that had it.
-    first: BTreeMap<Subject, (usize, Sample)>,
+    first: BTreeMap<Subject, (usize, Value)>,
 }
 
-impl Ledger {
+impl<Subject, Value> Ledger<Subject, Value>
+where
+    Subject: Ord + Serialize + DeserializeOwned,
+    Value: Clone + Serialize + DeserializeOwned,
+{
     /// Opens the ledger, and returns the earlier steps of this node with it.
-    pub(super) fn open(node: usize) -> (Self, Vec<Step>) {
+    #[must_use]
+    pub fn open<Step: DeserializeOwned>(node: usize) -> (Self, Vec<Step>) {
         let file = File::options().read(true).append(true).open("/dev/ledger");
         let mut ledger =
             Self { file: file.expect("the simulator has a ledger"), node, first: BTreeMap::new() };
@@ -40,17 +37,23 @@ impl Ledger {
         (ledger, steps)
     }
 
-    pub(super) fn add(&mut self, step: &Step) {
+    /// Adds a step of this node.
+    pub fn add(&mut self, step: &impl Serialize) {
         self.write(&self.node.to_string(), step);
     }
 
-    /// Returns the first value for a subject, with its node. That is this one if there was none.
-    pub(super) fn first(&mut self, subject: Subject, own: &Sample) -> (usize, Sample) {
-        if !self.first.contains_key(&subject) {
+    /// Returns the first value for a subject, with its node.
+    pub fn get(&mut self, subject: &Subject) -> Option<(usize, Value)> {
+        if !self.first.contains_key(subject) {
             self.read_new_lines();
         }
-        if let Some(first) = self.first.get(&subject) {
-            return first.clone();
+        self.first.get(subject).cloned()
+    }
+
+    /// Does the same, but makes this node's value the first if there is none.
+    pub fn first(&mut self, subject: Subject, own: &Value) -> (usize, Value) {
+        if let Some(first) = self.get(&subject) {
+            return first;
         }
 
         self.write(SHARED, &(subject, (self.node, own)));
@@ -79,6 +82,6 @@ fn with_key<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
     text.lines().filter_map(move |line| line.strip_prefix(key)?.strip_prefix(' '))
 }
 
-fn parse<T: for<'a> Deserialize<'a>>(json: &str) -> T {
+fn parse<T: DeserializeOwned>(json: &str) -> T {
     serde_json::from_str(json).expect("only this module writes to the ledger")
 }

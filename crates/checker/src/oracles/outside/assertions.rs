@@ -1,0 +1,22 @@
+//! Turns the failed assertion of a server into a violation.
+
+use crate::oracles::Violations;
+use seaworthy_record::record::{Assertion, AssertionKind};
+use seaworthy_record::violation::{Facts, Property};
+use sim_core::{ProcessId, Stamp};
+
+pub(super) fn report(assertion: &Assertion, stamp: Stamp, node: ProcessId, violations: &mut Violations) {
+    let Assertion { kind, message, location, details, .. } = assertion;
+    // That property is waived unless the server declares `compares_replicas`.
+    if *kind == AssertionKind::Agreement && !violations.is_waived(Property::StateMachineSafety) {
+        let details = details.trim_matches('"').to_string();
+        return violations
+            .add(Property::StateMachineSafety, stamp, node, || Facts::ReplicasDisagree { details });
+    }
+
+    violations.add(Property::NoPanic, stamp, node, || Facts::ServerAssertion {
+        message: message.to_string(),
+        location: location.to_string(),
+        details: details.to_string(),
+    });
+}
