@@ -10,6 +10,7 @@ mod bookmarks;
 mod calm_default;
 mod campaigns;
 mod capsules;
+mod chosen_faults;
 mod chosen_node;
 #[cfg(all(unix, feature = "mutations"))]
 mod ci_guide;
