@@ -154,6 +154,19 @@ fn a_lasting_fault_needs_time() {
 }
 
 #[test]
+fn a_restart_that_matches_no_node_offers_crashed_if_a_node_is_down() {
+    assert_eq!(
+        idle(r#"{ "crash": [1, 2] }, { "restart": "followers" }"#),
+        [r#"`restart` is about `followers`, which matched no node: "crashed" names those that are down"#]
+    );
+    assert_eq!(idle(r#"{ "crash": [1, 2] }, { "restart": "crashed" }"#), NONE);
+    assert_eq!(
+        idle(r#"{ "restart": "crashed" }"#),
+        ["`restart` had no effect: it starts only nodes that are down, unlike `reboot`"]
+    );
+}
+
+#[test]
 fn a_crash_and_a_hold_for_the_next_step_need_no_time() {
     for steps in [
         r#"{ "crash": 1 }, { "restart": 1 }"#,

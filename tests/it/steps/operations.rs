@@ -1,10 +1,13 @@
 //! Steps for operations, and what Raft guarantees after each.
 
 use super::{Example, assert_effects, fails, passes};
-use crate::support::always_passes;
+use crate::support::{always_passes, scenario};
 use seaworthy::Outcome;
 use seaworthy_outcome::RunWarningKind;
+use seaworthy_record::record::Record;
 use seaworthy_record::violation::Property;
+use seaworthy_runner::Run;
+use sim_core::Stamp;
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -189,6 +192,26 @@ fn a_hand_over_skips_a_state_machine_that_hangs_and_waits_for_one_that_recovers(
         r#""steps": [LED, { "hold_applies": ["f", "g"] }, { "hand_over": { "among": ["f", "g"] } }, { "sleep": "215ms" },
         { "release_applies": "all" }, { "until": { "that": { "not": { "leader_is": "l" } }, "within": "80ms" } }]"#,
     );
+}
+
+#[test]
+fn the_caption_of_a_hand_over_names_the_successors() {
+    for (fields, successors) in [
+        (r#""among": 1"#, "node 1"),
+        (r#""among": [1, 2]"#, "one of nodes 1 and 2"),
+        (r#""among": "crashed", "expect": "refused""#, "no node"),
+    ] {
+        let step = format!(r#"{{ "hand_over": {{ {fields} }} }}"#);
+        let scenario = scenario(&format!(r#""steps": [{{ "elect": 0 }}, {{ "sleep": "100ms" }}, {step}]"#));
+        let mut records: Vec<(Stamp, Record)> = Vec::new();
+        Run::unchecked(&scenario).seed(1).observer(&mut records).run().expect("no bug is named");
+
+        let caption = records.iter().find_map(|(_, record)| match record {
+            Record::Captioned { text, .. } => text.strip_prefix("hand the leadership over "),
+            _ => None,
+        });
+        assert_eq!(caption, Some(format!("from node 0 (leader) to {successors}").as_str()));
+    }
 }
 
 #[test]
