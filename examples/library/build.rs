@@ -4,7 +4,7 @@ use std::path::Path;
 use std::{env, fs};
 
 /// A text of the template, and what replaces it.
-const CHANGES: [(&str, &str); 6] = [
+const CHANGES: [(&str, &str); 7] = [
     ("library(async |node| {", "library(async |node| { crate::note_bugs(&node);"),
     (
         "self.file.sync_data()",
@@ -21,6 +21,10 @@ const CHANGES: [(&str, &str); 6] = [
         "if known < entries.len() {",
         r#"let is_late = matched < self.last_index() && crate::has_bug("truncates_at_late_message");
         if known < entries.len() || is_late {"#,
+    ),
+    (
+        "votes.len() > self.config.voters.len() / 2",
+        r#"votes.len() > (self.config.voters.len() - usize::from(crate::has_bug("half_commits"))) / 2"#,
     ),
     (
         "stored[(stored.len() - 1) / 2]",

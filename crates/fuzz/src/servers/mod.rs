@@ -3,7 +3,7 @@
 //! A campaign has hundreds of such runs, not millions. Faults hide each other's bugs, because a cluster
 //! without a leader writes nothing. So each run repeats one to three kinds of fault under load. Their
 //! times are shares of the shortest election timeout. Only damaged files are beyond Raft's model. Some runs
-//! are chains (`chain.rs`) instead, which have hardly any load.
+//! are chains (`chain/`) instead, which have hardly any load.
 //!
 //! If the engine uses cluster checkpoints, the start seed decides everything that a checkpoint depends on:
 //! the size, the settings, the version, the environment and the further kinds of call. The runs from one
@@ -37,6 +37,7 @@ use core::ops::RangeInclusive;
 use dealer::Dealer;
 use faults::Fault;
 use seaworthy_node::{Declaration, ServerOffer};
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{AwaitService, Core, End, Keep, Live, Nodes, Quorum, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
 use victims::{Victims, one_of};
@@ -73,6 +74,8 @@ struct Drawing<'a> {
     sequence_end: Span,
     /// The nodes whose files are damaged, once they are drawn.
     damaged: Vec<u16>,
+    /// Whether a chain begins with two elections for one term.
+    elects_rivals: bool,
 }
 
 /// Draws the scenario of a seed. `nodes` counts only the voters.
@@ -98,6 +101,9 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     scenario.program.while_forming = bootstrap::is_drawn(start_seed, nodes, server);
 
     let mut drawing = Drawing::new(server, dealer, stream, scenario);
+    // Those elections cost time, and their harm shows best in nodes that compare what they apply.
+    let compares_replicas = node.checks(Property::StateMachineSafety) && !server.prints_events;
+    drawing.elects_rivals = compares_replicas && server.names_leader();
     if wants_upgrade
         && let Some(current) = seaworthy_node::find(&node.label())
         && let Some(previous) = current.previous()
@@ -148,6 +154,7 @@ impl<'a> Drawing<'a> {
             only: None,
             sequence_end: Span::ZERO,
             damaged: Vec::new(),
+            elects_rivals: false,
         };
         drawing.faults = drawing.draw_kinds();
         drawing

@@ -9,7 +9,7 @@ const BUGS: [(&str, &str); 4] = [
     ("log_not_synced", "a node acknowledges entries that it has not synced"),
     ("vote_forgotten", "a restarted node has forgotten its vote"),
     ("truncates_at_late_message", "a late AppendEntries removes the end of the log"),
-    ("half_commits", "half of an even cluster commits an entry"),
+    ("half_commits", "half of an even cluster elects a leader and commits entries"),
 ];
 
 fn with_bugs() -> Builder {

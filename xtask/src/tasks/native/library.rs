@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 const PACKAGES: &[&str] = &["library-test", "maelstrom-bridge", "seaworthy-library"];
 
 /// The bugs in the template's Raft that its search must find.
-const BUGS: [&str; 3] = ["log_not_synced", "truncates_at_late_message", "half_commits"];
+const BUGS: [&str; 4] = ["log_not_synced", "vote_forgotten", "truncates_at_late_message", "half_commits"];
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     if !is_supported(job) {

@@ -6,7 +6,7 @@
 //! | `network.rs` | partitions, bad links, reset connections |
 //! | `disks.rs`, `damage.rs` | slow, full and failing disks; damaged and lost files |
 //! | `clocks.rs` | jumps and drift |
-//! | `openings.rs` | a long outage; a leader that stalls during a lease or a held message; a slow watch |
+//! | `openings.rs` | a long outage; an even split; a stalled leader; a slow watch |
 
 mod clocks;
 mod damage;
@@ -177,7 +177,7 @@ impl Drawing<'_> {
     }
 
     /// Returns the numbers of the voters in a random order.
-    fn shuffled_voters(&mut self) -> Vec<u16> {
+    pub(super) fn shuffled_voters(&mut self) -> Vec<u16> {
         let mut nodes = self.victims.voters.clone();
         self.stream.shuffle(&mut nodes);
         nodes

@@ -1,13 +1,14 @@
-//! Faults with which some runs begin, each for a habit of the clients.
+//! Faults with which some runs begin, most for a habit of the clients.
 //!
 //! The usual faults are too short to outlast a server's own timeouts or a lease, or to fill the buffers
 //! between a server and a watch. They also follow each other too soon for a consumer that holds a message.
 
 use super::{Fault, group};
 use crate::servers::Drawing;
+use crate::servers::steps::election_time;
 use crate::shares::Percent;
 use seaworthy_node::ClientOperation;
-use seaworthy_scenario::{Client, Nodes, Step, Target};
+use seaworthy_scenario::{Client, Ends, Nodes, Step, Target};
 use sim_core::Span;
 
 /// How long the clients wait for an answer in a run with an outage. Many client libraries wait this long.
@@ -104,9 +105,25 @@ impl Drawing<'_> {
             self.let_watch_fall_behind()
         } else if self.has_slow_consumers() && self.knows_leader() && self.stream.coin() {
             self.change_leader()
+        } else if self.has_even_voters() && self.stream.coin() {
+            self.split_evenly()
         } else {
             Span::ZERO
         }
+    }
+
+    const fn has_even_voters(&self) -> bool {
+        self.victims.has_minority() && self.victims.voters.len().is_multiple_of(2)
+    }
+
+    /// Splits the voters in halves for the time of an election. Neither half may commit anything.
+    fn split_evenly(&mut self) -> Span {
+        let begin = self.share_of_timeout(Percent(50)..=Percent(100));
+        let end = begin.plus(election_time(&self.scenario));
+        let voters = self.shuffled_voters();
+        let (half, rest) = voters.split_at(voters.len() / 2);
+        self.cut(begin, end, Ends::Between(group(half), group(rest)));
+        end
     }
 
     /// Pauses the leader until another one serves, so that slow consumers hold messages across an election.

@@ -7,6 +7,8 @@
 //! and one client makes single calls. A run keeps its habits, such as "never write" or "always leave a write
 //! on the old leader", because independent draws would seldom repeat a choice often enough.
 
+mod rivals;
+
 use super::faults::{Fault, end_of_partition};
 use super::steps::{await_leader, name, partition_into};
 use super::{Drawing, EXCLUSIVE};
@@ -150,6 +152,9 @@ impl Drawing<'_> {
 
         chain.steps.push(Step::StopClients(ClientSet::default()));
         chain.put(None, 0, Percent(300));
+        if chain.drawing.elects_rivals {
+            chain.elect_rivals();
+        }
         chain.bind(QUORUM, Target::nodes(voters));
         chain.serve();
         for _ in 1..quorums {
