@@ -25,20 +25,20 @@ pub fn implementation<A: Adapter>(declaration: Declaration, settings: A::Setting
         .with_differences([Difference::OwnTimers, Difference::LateSends])
         .with_abilities(|abilities| abilities.runs_on_tokio = true);
     let adapter = Arc::new(settings);
-    let create = |declaration: Declaration, hides_empty_entries, sight| {
+    let create = |declaration: Declaration, hidden, sight| {
         let has_blocking_storage = declaration.follows(Convention::BlockingStorage);
         let adapter = Arc::clone(&adapter);
-        let settings = Settings { adapter, has_blocking_storage, hides_empty_entries, sight };
+        let settings = Settings { adapter, has_blocking_storage, hidden, sight };
         Implementation::new::<TokioNode<A>>(declaration, settings)
     };
     if !cfg!(tokio_unstable) {
-        return create(declaration, false, None).unable_to_run(NO_FLAG);
+        return create(declaration, Hidden::default(), None).unable_to_run(NO_FLAG);
     }
 
     let sight = Arc::new(Sight::default());
-    let hidden = sight.try_out(&create(declaration.clone(), false, Some(Arc::clone(&sight))));
-    let hides_leader = hidden.roles && hidden.messages && !declaration.differs(Difference::AlwaysNoop);
-    let implementation = create(declare(declaration, hidden), hidden.empty_entries, None);
+    let hidden = sight.try_out(&create(declaration.clone(), Hidden::default(), Some(Arc::clone(&sight))));
+    let hides_leader = hidden.roles && hidden.entries && !declaration.differs(Difference::AlwaysNoop);
+    let implementation = create(declare(declaration, hidden), hidden, None);
     if hides_leader { implementation.unable_to_run(NO_LEADER) } else { implementation }
 }
 
@@ -47,7 +47,7 @@ fn declare(declaration: Declaration, hidden: Hidden) -> Declaration {
     let inherited = hidden.empty_entries.then_some(Difference::InheritedCommitIndex);
     declaration.with_differences(inherited).with_abilities(|abilities| {
         abilities.hides_roles = hidden.roles;
-        abilities.hides_messages = hidden.messages;
+        abilities.hides_messages = hidden.entries || hidden.acknowledgements || hidden.votes;
         // A lone voter sends nothing, and need not write its vote.
         abilities.needs_three_voters = hidden.roles;
     })

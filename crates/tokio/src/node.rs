@@ -4,7 +4,7 @@
 use crate::adapter::server::{Body, Packet};
 use crate::clock::Clock;
 use crate::runtime::Runtime;
-use crate::sight::Sight;
+use crate::sight::{Hidden, Sight};
 use crate::{Adapter, Server};
 use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term, Timer};
 use std::collections::VecDeque;
@@ -14,8 +14,7 @@ use std::time::Duration;
 pub(crate) struct Settings<A: Adapter> {
     pub(crate) adapter: Arc<A::Settings>,
     pub(crate) has_blocking_storage: bool,
-    /// Whether the adapter does not show when an entry without a command is committed.
-    pub(crate) hides_empty_entries: bool,
+    pub(crate) hidden: Hidden,
     /// Collects what the adapter shows, during its trial run.
     pub(crate) sight: Option<Arc<Sight>>,
 }

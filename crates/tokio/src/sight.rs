@@ -28,6 +28,9 @@ struct Seen {
     message: bool,
     undescribed_message: bool,
     described_entries: bool,
+    described_acknowledgement: bool,
+    described_vote: bool,
+    empty_entry: bool,
     /// The number of commands that the nodes have applied.
     commands: u16,
 }
@@ -39,7 +42,11 @@ pub(crate) struct Sight(Mutex<Seen>);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Hidden {
     pub(crate) roles: bool,
-    pub(crate) messages: bool,
+    /// Which of its requests append entries.
+    pub(crate) entries: bool,
+    /// Which of its replies acknowledge them.
+    pub(crate) acknowledgements: bool,
+    pub(crate) votes: bool,
     /// When an entry without a command is committed.
     pub(crate) empty_entries: bool,
 }
@@ -56,6 +63,11 @@ impl Sight {
         lock(&self.0).command_alone = true;
     }
 
+    /// Notes that the adapter has handed over an entry without a command.
+    pub(crate) fn note_empty_entry(&self) {
+        lock(&self.0).empty_entry = true;
+    }
+
     fn note_action(&self, action: &Action<Envelope>) {
         let seen = &mut lock(&self.0);
         match action {
@@ -64,6 +76,8 @@ impl Sight {
                 seen.message = true;
                 seen.undescribed_message |= matches!(facts, MessageFacts::Other { .. });
                 seen.described_entries |= matches!(facts, MessageFacts::AppendEntries { .. });
+                seen.described_acknowledgement |= matches!(facts, MessageFacts::AppendEntriesAccepted { .. });
+                seen.described_vote |= matches!(facts, MessageFacts::RequestVoteResponse { .. });
             }
             Action::Apply(_, entry) => seen.commands += u16::from(!entry.payload().is_empty()),
             _ => {}
@@ -76,8 +90,10 @@ impl Sight {
         let seen = *lock(&self.0);
         Hidden {
             roles: is_complete && seen.message && !seen.role,
-            messages: seen.undescribed_message && !seen.described_entries,
-            empty_entries: seen.command_alone && !seen.applied_index,
+            entries: seen.undescribed_message && !seen.described_entries,
+            acknowledgements: seen.undescribed_message && !seen.described_acknowledgement,
+            votes: seen.undescribed_message && !seen.described_vote,
+            empty_entries: seen.command_alone && !seen.applied_index && !seen.empty_entry,
         }
     }
 }

@@ -8,6 +8,23 @@ use crate::tasks::{lints, one_build};
 use crate::{builds, tokio_flag};
 use anyhow::Result;
 
+/// The nodes of `shapes.rs` that have no bug.
+const CORRECT_SHAPES: [&str; 9] = [
+    "by-names",
+    "no-status",
+    "no-term",
+    "only-commands",
+    "no-status-only-commands",
+    "undescribed",
+    "shows-nothing",
+    "group-commit",
+    "closure",
+];
+
+/// Runs in which a leader gets a late vote before its acknowledgements, or is elected again after a commit.
+const HIDDEN_COMMITS: [(&str, &str); 2] =
+    [("only-commands", "0xebc97cb649b0746b"), ("no-status-only-commands", "0xebcf5fd201ea8010")];
+
 pub(crate) fn check(job: &Job) -> Result<()> {
     let build = "build --message-format=json-render-diagnostics";
     let built = Artifacts::parse(&output(&mut tokio_flag::cargo(job, build)?)?);
@@ -31,7 +48,41 @@ pub(crate) fn check(job: &Job) -> Result<()> {
 
     program.repeats(&format!("fuzz --seed 2 --runs {}", job.size.pick([10, 1_000, 1_000])))?;
     program.campaign(job.size.pick([30, 3_000, 50_000]))?;
-    the_bug_is_found_and_reproduced(&program)
+    the_bug_is_found_and_reproduced(&program)?;
+    correct_shapes_pass(&program)?;
+    wrong_shapes_get_their_verdicts(&program)
+}
+
+fn correct_shapes_pass(program: &Program) -> Result<()> {
+    for shape in CORRECT_SHAPES {
+        let program = program.with_node(shape);
+        program.passes("check-node")?;
+        program.passes(&format!("fuzz --seed 1 --runs {}", program.job.size.pick([10, 1_000, 10_000])))?;
+        if program.job.size > Size::Gate {
+            program.passes("run example:all --view none")?;
+        }
+    }
+    for (shape, seed) in HIDDEN_COMMITS {
+        program.passes(&format!("replay {seed} --node {shape}"))?;
+    }
+    Ok(())
+}
+
+fn wrong_shapes_get_their_verdicts(program: &Program) -> Result<()> {
+    let search = "fuzz --seed 1 --runs 50 --no-shrink --no-capsule --node";
+    for (shape, property) in [("unawaited-closure", "message_sanity"), ("join-error", "no_panic")] {
+        let found = program.fails(&format!("{search} {shape}"))?;
+        found.prints(&format!("FAIL {property}"))?;
+        program.run(&found.replay_arguments()?)?.after("  reproduced")?;
+    }
+
+    // The simulator waits for ten seconds before it gives up.
+    if program.job.size > Size::Gate {
+        let limited = program.run("run example:leader_disconnect_reconnect_5 --node waiting-closure")?;
+        limited.prints("must not wait for a task")?;
+        limited.check(limited.code == Some(3), "a limit of the simulator has given a verdict")?;
+    }
+    Ok(())
 }
 
 fn the_bug_is_found_and_reproduced(program: &Program) -> Result<()> {

@@ -44,7 +44,7 @@ pub(super) const fn advice(mistake: Mistake) -> Option<&'static str> {
         }
         Mistake::NotApplied | Mistake::EmptyNotApplied | Mistake::NotAppliedAgain => {
             "Pass each committed entry to `server.apply`, once and in order, and again after each start. If \
-             your state machine sees only commands, use `server.apply_command` and set `Status::applied`."
+             your state machine sees only commands, use `server.apply_command`."
         }
         Mistake::Described => {
             "Correct `Adapter::describe` or `Adapter::describe_reply`. The previous index is the one before \

@@ -1,7 +1,8 @@
 //! The written scenarios that need what the adapter of a node does not show.
 
-use crate::{Pin, Predicate, Scenario, Step};
+use crate::{Expect, Pin, Predicate, Scenario, Step};
 use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_record::violation::Property;
 
 /// Returns what a node hides that a scenario needs.
 pub(super) fn against(scenario: &Scenario, node: &Declaration) -> Option<&'static str> {
@@ -9,6 +10,9 @@ pub(super) fn against(scenario: &Scenario, node: &Declaration) -> Option<&'stati
     let pins_message = scenario.pins.iter().any(|pin| matches!(pin, Pin::Message(_)));
     if abilities.hides_messages && (pins_message || scenario.has_step(&names_kind_of_message)) {
         return Some("does not describe its messages, and the scenario names a kind of message");
+    }
+    if abilities.hides_messages && scenario.expect == Expect::Violation(Property::MessageSanity) {
+        return Some("does not describe its messages, and the scenario demands a wrong one");
     }
     if !abilities.hides_roles {
         return None;
@@ -31,7 +35,7 @@ fn names_kind_of_message(step: &Step) -> bool {
             pending.kind.is_some()
         }
         Step::Deliver(deliver) => deliver.kind.is_some(),
-        Step::DeliverOne(deliver) => deliver.kind.is_some(),
+        Step::DeliverOne(deliver) => deliver.kind.is_some() || deliver.term.is_some(),
         Step::Pin(pin) => matches!(pin, Pin::Message(_)),
         _ => step.predicate().is_some_and(counts_kind_of_message),
     }
@@ -39,8 +43,8 @@ fn names_kind_of_message(step: &Step) -> bool {
 
 fn counts_kind_of_message(predicate: &Predicate) -> bool {
     match predicate {
-        Predicate::Messages(messages) => messages.kind.is_some(),
-        Predicate::MessageBytes(bytes) => bytes.kind.is_some(),
+        Predicate::Messages(messages) => messages.kind.is_some() || messages.with_entries.is_some(),
+        Predicate::MessageBytes(bytes) => bytes.kind.is_some() || bytes.with_entries.is_some(),
         Predicate::BuiltinOnly(_) => false,
         _ => predicate.parts().iter().any(counts_kind_of_message),
     }

@@ -15,6 +15,13 @@ use serde_json::Value;
 /// The field in which an internally tagged enum names its variant.
 const TAGS: &[&str] = &["type", "kind", "tag"];
 
+/// The fields in which a follower says up to which index it has accepted entries.
+const MATCH_INDEX: &[&str] = &["matchindex", "matchedindex", "matched", "ackindex", "acceptedindex", "index"];
+
+/// The words that the name of a request for a vote may have beside `vote`. Another may mean a pre-vote.
+const VOTE_WORDS: [&str; 11] =
+    ["prevote", "vote", "request", "req", "args", "message", "msg", "rpc", "raft", "params", "ask"];
+
 /// Describes a request by the names of its fields, such as `term` and `prev_log_index`. Private fields count
 /// too. The indexes must be those that the adapter gives its server.
 ///
@@ -31,12 +38,10 @@ pub fn request_by_names<T: Serialize>(request: &T) -> MessageFacts {
 pub fn reply_by_names<T: Serialize>(request: MessageFacts, reply: &T) -> MessageFacts {
     let value = serde_json::to_value(reply).unwrap_or_default();
     let fields = Fields::of::<T>(&value);
-    match fields.number(TERM).zip(fields.answer()) {
-        Some((term, agrees)) if !matches!(request, MessageFacts::Other { .. }) => {
-            reply_facts(request, term, agrees)
-        }
-        _ => MessageFacts::other("Reply", 0),
-    }
+    let is_known = !matches!(request, MessageFacts::Other { .. });
+    let answer = fields.number(TERM).zip(fields.answer()).filter(|_| is_known);
+    let facts = answer.map(|(term, agrees)| reply_facts(request, term, agrees));
+    facts.filter(|facts| !fields.accepts_less(*facts)).unwrap_or_else(|| MessageFacts::other("Reply", 0))
 }
 
 /// The contents of a message, outside its lists.
@@ -99,6 +104,13 @@ impl<'a> Fields<'a> {
         if is_answer && booleans.next().is_none() { value.as_bool() } else { None }
     }
 
+    /// Returns whether a follower may have accepted only some of the entries that `facts` acknowledge.
+    fn accepts_less(&self, facts: MessageFacts) -> bool {
+        let MessageFacts::AppendEntriesAccepted { match_index, .. } = facts else { return false };
+        let mut indexes = [MATCH_INDEX, LAST_INDEX].into_iter().filter_map(|names| self.number(names));
+        indexes.any(|index| index < match_index)
+    }
+
     /// Returns whether a request for a vote is one for a pre-vote, unless an unknown field may say otherwise.
     fn is_pre_vote(&self) -> Option<bool> {
         let is_known = |(name, value): &(String, &Value)| {
@@ -107,7 +119,8 @@ impl<'a> Fields<'a> {
                 || [TERM, LAST_INDEX, LAST_TERM, TRANSFER, HARMLESS].iter().any(is_among)
         };
         let name = plain(self.name());
-        let is_sure = name.contains("vote") && self.values.iter().all(is_known);
+        let rest = VOTE_WORDS.iter().fold(name.clone(), |rest, word| rest.replace(word, ""));
+        let is_sure = name.contains("vote") && rest.is_empty() && self.values.iter().all(is_known);
         let is_pre_vote =
             self.names.iter().any(|name| plain(name).contains("prevote")) || self.is_set(PRE_VOTE);
         is_sure.then_some(is_pre_vote)

@@ -16,7 +16,7 @@ use server::{Server, Status};
 /// node's runtime, so it may wait as long as it needs. A panic in any task violates `no_panic`. A crash drops
 /// the adapter and all tasks.
 ///
-/// Only `start`, `serve` and `propose` are required. Each further method switches on more checks.
+/// Only `start`, `serve` and `propose` are required. Most further methods switch on more checks.
 pub trait Adapter: Send + Sync + Sized + 'static {
     /// What one node sends to another. Use an `Arc` of it if it is not `Clone`.
     type Request: Clone + Debug + Send + Sync + 'static;

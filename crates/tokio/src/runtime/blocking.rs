@@ -119,15 +119,11 @@ impl BlockingTasks {
     }
 
     fn end_thread(&self) {
-        let last = sim_core::take_last_panic();
-        // Only the simulator raises a panic with a kind.
-        let (raised, own) =
-            if last.as_ref().is_some_and(|it| it.kind.is_some()) { (last, None) } else { (None, last) };
-        let raised = sim_core::catch_panic(watchdog::check_host_calls).err().or(raised);
-        WATCH.take();
-        if own.is_some() {
-            *lock(&self.panic) = own;
+        if let Some(report) = sim_core::take_last_panic() {
+            *lock(&self.panic) = Some(report);
         }
+        let raised = sim_core::catch_panic(watchdog::check_host_calls).err();
+        WATCH.take();
         self.enter(raised.map_or(Phase::NoThread, Phase::Raised));
     }
 
@@ -153,7 +149,7 @@ impl BlockingTasks {
     ///
     /// # Panics
     ///
-    /// If one of them does not return.
+    /// To end the run without a verdict, if one of them does not return.
     pub(super) fn finish(&self) -> bool {
         if !matches!(*lock(&self.phase), Phase::Waiting | Phase::PutOff) {
             return false;

@@ -25,6 +25,9 @@ use unstable::EventLoop;
 /// The most polls of tasks for one event. More mean that the tasks never wait.
 const POLLS_MAX: u32 = 200_000;
 
+/// A closure is put off for at most this many polls of one event.
+const PUT_OFF_POLLS_MAX: u32 = 1_000;
+
 const RUNS: &str = "a runtime runs only before its shutdown";
 
 /// Why no node can run in a build without tokio's flag.
@@ -63,12 +66,14 @@ impl Runtime {
         let hook = Arc::clone(&after_poll);
         let tokio = unstable::build(builder, seed, move || {
             watchdog::check_host_calls();
-            let is_put_off = spawned.is_put_off();
+            let polls = counter.fetch_add(1, Ordering::Relaxed);
+            // A task that yields until the closure has ended is never idle.
+            let is_put_off = spawned.is_put_off() && polls < PUT_OFF_POLLS_MAX;
             if !is_put_off {
                 spawned.finish();
             }
             hook(is_put_off);
-            if counter.fetch_add(1, Ordering::Relaxed) == POLLS_MAX {
+            if polls == POLLS_MAX {
                 DeathKind::Hang.raise(format!(
                     "endless or busy loop: the node's tasks ran {POLLS_MAX} times without waiting for time, \
                      a message or the disk"

@@ -6,7 +6,7 @@
 use sim_core::PanicReport;
 
 /// What precedes such a number: in the text of a `JoinError`, and in that of an `Instant` on each system.
-const BEFORE_NUMBER: [&str; 5] = ["Id(", "task ", "tv_sec: ", "tv_nsec: ", "Instant { t: "];
+const BEFORE_NUMBER: [&str; 5] = ["(Id(", "task ", "tv_sec: ", "tv_nsec: ", "Instant { t: "];
 
 pub(super) fn repeatable(mut report: PanicReport) -> PanicReport {
     for marker in BEFORE_NUMBER {

@@ -43,6 +43,8 @@ fn an_unsure_request_stays_undescribed() {
     let vote = json!({ "term": 3, "last_index": 7, "last_term": 2 });
     for unsure in [
         json!({ "Poll": vote }),
+        json!({ "PreRequestVote": vote }),
+        json!({ "TrialVote": vote }),
         json!({ "Vote": { "term": 3, "last_index": 7, "last_term": 2, "is_dry_run": true } }),
         json!({ "Vote": { "term": 3, "last_index": -1, "last_term": 2 } }),
         json!({ "Vote": { "vote": { "term": 3 }, "last": { "term": 2, "index": 7 } } }),
@@ -61,6 +63,12 @@ fn a_reply_needs_a_term_and_one_boolean_that_answers() {
     assert_eq!(reply_by_names(VOTE, &granted), MessageFacts::RequestVoteResponse { term: 3, granted: true });
     let accepted = reply_by_names(append(3, 0), &json!({ "Ok": { "term": 3, "success": true, "hint": 9 } }));
     assert_eq!(accepted, MessageFacts::AppendEntriesAccepted { term: 3, match_index: 0 });
+
+    let three = MessageFacts::AppendEntries { term: 3, prev_index: 4, prev_term: 1, entries: 3, commit: 2 };
+    let accepts =
+        |index: u64| reply_by_names(three, &json!({ "term": 3, "success": true, "match_index": index }));
+    assert_eq!(accepts(7), MessageFacts::AppendEntriesAccepted { term: 3, match_index: 7 });
+    assert!(is_undescribed(accepts(4)));
 
     assert!(is_undescribed(reply_by_names(MessageFacts::other("Ping", 0), &granted)));
     for unsure in [

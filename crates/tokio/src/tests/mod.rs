@@ -134,7 +134,7 @@ impl Rig {
         let settings = Settings {
             adapter: Arc::new(setup),
             has_blocking_storage,
-            hides_empty_entries: false,
+            hidden: crate::sight::Hidden::default(),
             sight: None,
         };
         let node = TokioNode::start(&settings, start, &mut host);

@@ -174,17 +174,31 @@ fn a_closure_may_catch_its_own_panic() {
 }
 
 #[test]
+fn a_task_may_yield_until_a_closure_has_ended() {
+    let script = |probe: Probe| async move {
+        let closure = spawn_blocking(|| ());
+        while !closure.is_finished() {
+            yield_now().await;
+        }
+        probe.log("done");
+    };
+    for seed in 0..8 {
+        assert_eq!(Rig::with(&start(seed), setup(script), false).log(), ["0ns done"]);
+    }
+}
+
+#[test]
 fn a_panic_quotes_no_task_id_and_no_instant() {
     let script = |_| async {
         let task = tokio::spawn(std::future::pending::<()>());
         task.abort();
         let error = task.await.unwrap_err();
-        panic!("{error}, {error:?} at {:?} in term 4", tokio::time::Instant::now());
+        panic!("{error}, {error:?} at {:?} in term 4 of NodeId(2)", tokio::time::Instant::now());
     };
     let [first, second] = [(); 2].map(|()| catch_panic(|| drop(Rig::new(script))).unwrap_err());
     assert_eq!(first, second);
     assert!(first.message.starts_with("task # was cancelled, JoinError::Cancelled(Id(#))"), "{first:?}");
-    assert!(first.message.ends_with("in term 4"), "{first:?}");
+    assert!(first.message.ends_with("in term 4 of NodeId(2)"), "{first:?}");
 }
 
 #[test]

@@ -7,7 +7,8 @@
 
 use super::packet::Sender;
 use super::storage::Storage;
-use seaworthy_node::{LogIndex, NodeId, Term};
+use crate::sight::Hidden;
+use seaworthy_node::{LogIndex, MessageFacts, NodeId, Term};
 use std::collections::BTreeMap;
 
 #[derive(Default)]
@@ -16,9 +17,29 @@ pub(super) struct HiddenCommits {
     stored: BTreeMap<NodeId, (Term, LogIndex)>,
     /// The last entry that is known to be committed.
     committed: (LogIndex, Term),
+    shows_acknowledgements: bool,
 }
 
 impl HiddenCommits {
+    /// Returns nothing for an adapter that shows its empty entries.
+    pub(super) fn of(hidden: Hidden) -> Option<Self> {
+        hidden
+            .empty_entries
+            .then(|| Self { shows_acknowledgements: !hidden.acknowledgements, ..Self::default() })
+    }
+
+    /// Learns the state of a packet's sender. If the checks see acknowledgements, only those may count.
+    pub(super) fn note_packet(&mut self, from: NodeId, facts: MessageFacts, sender: Sender) {
+        let counts = |(index, stored_in): &(LogIndex, Term)| match facts {
+            MessageFacts::AppendEntriesAccepted { term, match_index } => {
+                term == stored_in.0 && match_index >= index.0
+            }
+            _ => !self.shows_acknowledgements,
+        };
+        let stored = sender.stored.filter(counts);
+        self.note(from, Sender { stored, ..sender });
+    }
+
     /// Learns the state of a node.
     pub(super) fn note(&mut self, node: NodeId, state: Sender) {
         if let Some((index, term)) = state.stored {

@@ -105,6 +105,9 @@ impl<A: Adapter> Server<A> {
 impl<A: Adapter> Server<A> {
     /// Hands a committed entry to the state machine. Call it for every entry, in order.
     pub fn apply(&self, index: LogIndex, entry: Entry) {
+        if let Some(sight) = self.0.sight.as_ref().filter(|_| !matches!(entry.kind, EntryKind::Command(_))) {
+            sight.note_empty_entry();
+        }
         self.state().apply(index, entry);
     }
 
@@ -185,7 +188,7 @@ impl<A: Adapter> Server<A> {
             storage: Storage::new(start, settings.has_blocking_storage),
             applied,
             roles: Roles::new(start),
-            hidden_commits: settings.hides_empty_entries.then(HiddenCommits::default),
+            hidden_commits: HiddenCommits::of(settings.hidden),
         };
         Self(Arc::new(Shared {
             start: start.clone(),
@@ -219,7 +222,7 @@ impl<A: Adapter> Server<A> {
     /// Notes a packet that has arrived.
     pub(crate) fn note_arrival(&self, from: NodeId, packet: &Packet<A>) {
         if let Some(commits) = &mut self.state().hidden_commits {
-            commits.note(from, packet.sender);
+            commits.note_packet(from, packet.facts, packet.sender);
         }
     }
 
@@ -278,8 +281,14 @@ impl<A: Adapter> State<A> {
         self.record(Action::Apply(index, entry));
     }
 
-    fn record(&mut self, action: Action<Packet<A>>) {
+    fn record(&mut self, mut action: Action<Packet<A>>) {
         watchdog::count_host_call();
+        if let Action::Send(_, packet) = &mut action
+            && let MessageFacts::AppendEntries { term, commit, .. } = &mut packet.facts
+            && self.is_unseen_old_commit(LogIndex(*commit), *term)
+        {
+            *commit = self.applied.0;
+        }
         self.of_poll.push(action);
     }
 
@@ -323,6 +332,15 @@ impl<A: Adapter> State<A> {
             self.apply_hidden_entries(last);
             self.of_event.append(&mut self.of_poll);
         }
+    }
+
+    /// Returns whether the node has committed only hidden entries of earlier terms since its last applied one.
+    /// It did so at an unknown time, so the checks must not take that for a commit in this term.
+    fn is_unseen_old_commit(&self, commit: LogIndex, term: u64) -> bool {
+        let is_old = |index| self.hidden_entry(LogIndex(index)).is_some_and(|entry| entry.term.0 < term);
+        self.hidden_commits.is_some()
+            && commit > self.applied
+            && (self.applied.next().0..=commit.0).all(is_old)
     }
 
     /// Returns an entry of the log if it is no command.
