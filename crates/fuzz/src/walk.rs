@@ -10,9 +10,9 @@ pub(crate) fn retain_steps(steps: &mut Vec<Step>, keep: &mut dyn FnMut(&mut Step
             return keep(step);
         };
 
-        assert!(condition.otherwise.is_empty(), "a drawn `if` has one branch");
         retain_steps(&mut condition.then, keep);
-        !condition.then.is_empty()
+        retain_steps(&mut condition.otherwise, keep);
+        !condition.then.is_empty() || !condition.otherwise.is_empty()
     });
 }
 

@@ -95,7 +95,7 @@ impl IdleFailure {
         if let IdleFinding::Run(run) = &finding {
             let FurtherRun { scenario, outcome, recordings } = &**run;
             let limits = Limits::of(scenario);
-            let saved = saving::save_unshrunk(scenario, outcome, limits, recordings, examination.args)?;
+            let saved = saving::save_unshrunk(scenario, outcome, limits, recordings, None, examination.args)?;
             capsule = saved.and_then(|saved| SavedCapsule::of(saved, output).path);
         }
         Ok(Some(Self { scenario, finding, capsule }))

@@ -69,7 +69,7 @@ impl Saving<'_> {
 
         // The search goes on after an error. The report tries again, and decides the exit code.
         let warning = |error: KeepError| format!("\n  warning: cannot write {}", escaped(&error.to_string()));
-        match save_unshrunk(scenario, outcome, limits, recordings, self.args) {
+        match save_unshrunk(scenario, outcome, limits, recordings, self.replay.faults, self.args) {
             Ok(None) => {}
             Ok(Some(Saved { path, files, .. })) => {
                 notice += &path.map_or_else(warning, |path| format!("\n  saved as: {}", shown(&path)));

@@ -9,6 +9,7 @@ use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::Heading;
 use seaworthy_failure::save::{self, Destination, Saved};
 use seaworthy_failure::shrink::IsStopped;
+use seaworthy_fuzz::FaultKinds;
 use seaworthy_outcome::Outcome;
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
@@ -62,11 +63,15 @@ pub(crate) fn save_unshrunk(
     outcome: &Outcome,
     limits: Limits,
     recordings: &Recordings,
+    faults: Option<FaultKinds>,
     args: &ReportOptions,
 ) -> Result<Option<Saved>, Unavailable> {
     if args.no_capsule {
         return Ok(None);
     }
     let destination = Destination { folder: &args.capsules, name: None, heading: &|_, _| None };
-    save::save(scenario, outcome, limits, recordings, destination, |_| Ok(()))
+    save::save(scenario, outcome, limits, recordings, destination, |capsule| {
+        capsule.faults = faults;
+        Ok(())
+    })
 }

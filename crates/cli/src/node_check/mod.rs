@@ -73,7 +73,7 @@ impl<'a> Check<'a> {
     /// Returns a kind of fault that a step needs, and that is not among `faults`.
     pub(crate) fn missing_fault(self, step: &Step, faults: FaultKinds) -> Option<FaultKind> {
         match self {
-            Self::Adapter(_) => faults.missing_for(&step.scenario().steps),
+            Self::Adapter(_) => faults.missing_in(&step.scenario()),
             Self::Server(..) => {
                 let lacks_restarts = server::restarts(step) && !faults.contains(FaultKind::Crashes);
                 lacks_restarts.then_some(FaultKind::Crashes)

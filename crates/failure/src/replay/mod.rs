@@ -69,6 +69,10 @@ impl Overrides {
     pub fn draw(&self, strategy: Strategy, seed: u64, node: Option<&Declaration>) -> Scenario {
         let scope = self.scope(strategy);
         let mut drawn = scope.draw(seed, node).expect("the faults suit the strategy");
+        // To leave out one kind must not bring in the corruption of disks.
+        if !self.beyond_model && self.faults.is_some_and(|kinds| !kinds.contains(FaultKind::DataLoss)) {
+            drawn = seaworthy_fuzz::within_model(drawn);
+        }
         // First, so that a strategy that explores the scenario meets the injected bug.
         self.apply(&mut drawn);
         scope.explored(seed, drawn)

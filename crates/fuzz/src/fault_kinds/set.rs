@@ -1,11 +1,11 @@
 //! The kinds of fault that a user has chosen, as the command line and stored files write them.
 
-use super::{FaultKind, of_step, retain};
+use super::{FaultKind, of_drill, of_reaction, of_step, of_trigger, retain};
 use core::fmt;
 use core::str::FromStr;
 use seaworthy_record::text::diagnostics::did_you_mean;
 use seaworthy_record::text::short;
-use seaworthy_scenario::{Scenario, Step};
+use seaworthy_scenario::{End, Reaction, Scenario, Step};
 use serde::{Deserialize, Serialize};
 
 /// The word for an empty set.
@@ -57,11 +57,26 @@ impl FaultKinds {
         Self(Self::USUAL.0 & !self.0).names()
     }
 
-    /// Returns a kind that it lacks, and that one of these steps needs.
+    /// Returns a kind that it lacks, and that a step or a drill of a scenario needs.
     #[must_use]
-    pub fn missing_for(self, steps: &[Step]) -> Option<FaultKind> {
+    pub fn missing_in(self, scenario: &Scenario) -> Option<FaultKind> {
+        let drills = if let End::Live(live) = &scenario.end { &live.drills[..] } else { &[] };
+        let mut of_drills = drills.iter().flat_map(|drill| of_drill(*drill)).copied();
+        // A drill that loses data waives nothing, and so belongs to the usual search.
+        let is_missing = |kind: &FaultKind| Self::USUAL.contains(*kind) && !self.contains(*kind);
+        self.missing_for(&scenario.steps).or_else(|| of_drills.find(is_missing))
+    }
+
+    fn missing_for(self, steps: &[Step]) -> Option<FaultKind> {
         steps.iter().find_map(|step| {
-            let own = of_step(step).iter().copied().find(|kind| !self.contains(*kind));
+            let mut needed = of_step(step).to_vec();
+            if let Step::Provoke(chain) = step {
+                needed.extend(chain.on.iter().flat_map(|trigger| of_trigger(*trigger)));
+                // An empty list stands for all reactions.
+                let reactions = if chain.with.is_empty() { Reaction::ALL } else { &chain.with };
+                needed.extend(reactions.iter().flat_map(|reaction| of_reaction(*reaction)));
+            }
+            let own = needed.into_iter().find(|kind| !self.contains(*kind));
             own.or_else(|| step.blocks().into_iter().find_map(|block| self.missing_for(block)))
         })
     }

@@ -222,7 +222,14 @@ impl<'a> Examination<'a> {
         let Some(run) = &kind.replayed else { return Ok(None) };
         // After a signal, a run that is too long to be recorded gets no capsule.
         let _watching = self.stop.is_set().then(|| self.stop.watch(&run.scenario));
-        let saved = save_unshrunk(&run.scenario, &run.outcome, run.limits, &run.recordings, self.args);
+        let saved = save_unshrunk(
+            &run.scenario,
+            &run.outcome,
+            run.limits,
+            &run.recordings,
+            self.replay.faults,
+            self.args,
+        );
         let saved = self.stop.unless_abandoned(saved)?.flatten();
 
         if self.shrinks(kind)

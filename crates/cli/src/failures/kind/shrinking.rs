@@ -75,7 +75,6 @@ impl Examination<'_> {
         output: &mut Output,
     ) -> Result<(), Failure> {
         let Some(run) = &kind.replayed else { return Ok(()) };
-        saved.capsule.faults = self.replay.faults;
         let shrinks = self.shrinks(kind);
         let is_unfinished = !shrinks && self.wants_shrink(kind) && saved.capsule.reproduction.is_none();
         let mut shrunk = Shrunk { minimal: None, is_unfinished };

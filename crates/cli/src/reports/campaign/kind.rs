@@ -239,7 +239,7 @@ fn print_impact(
     }
     if let Some(advice) = advice_on_persistence(one, campaign) {
         output.line(
-            "the failure follows a restart; if the node keeps nothing on its disk yet, leave crashes out:",
+            "the scenario has crashes; if the node keeps nothing on its disk yet, leave crashes out:",
         )?;
         // The line is for copying, so it is never wrapped.
         output.raw(format!("  {advice}\n").as_bytes())?;
@@ -258,8 +258,8 @@ fn advice_on_persistence(one: &FailureKind<'_>, campaign: &CampaignConclusion<'_
     }
 
     let whole = &one.replayed.as_ref()?.scenario;
-    let steps = &one.shrunk().map_or(whole, |reproduction| &reproduction.scenario).steps;
-    FaultKinds::WITHOUT_CRASHES.missing_for(steps)?;
+    let shortest = one.shrunk().map_or(whole, |reproduction| &reproduction.scenario);
+    FaultKinds::WITHOUT_CRASHES.missing_in(shortest)?;
     let faults = Some(FaultKinds::WITHOUT_CRASHES);
     let strategy = Strategy::default();
     Some(Replay { faults, strategy, beyond_model: false, ..campaign.replay.clone() }.command("fuzz", None))
