@@ -17,7 +17,11 @@ enum Change {
 type State = (u64, Option<Id>, Vec<Entry>);
 
 /// Starts a node that keeps its state in a directory.
-pub(crate) fn start(config: Config, directory: &Path, host: impl Transport + StateMachine) -> io::Result<Raft> {
+pub(crate) fn start(
+    config: Config,
+    directory: &Path,
+    host: impl Transport + StateMachine,
+) -> io::Result<Raft> {
     let path = directory.join("log");
     let found = if path.try_exists()? { read(&fs::read(&path)?) } else { State::default() };
 

@@ -124,6 +124,19 @@ fn init_writes_a_rust_package_that_cargo_reads_and_replaces_nothing() {
 
 /// `cargo xtask templates` builds the package.
 #[test]
+fn init_writes_a_library_test_that_cargo_reads() {
+    let directory = directory_with("installed/library", &[]);
+    assert!(printed(&directory, "init --library", 0).contains("next: cd raft-tests && cargo test"));
+    let mut cargo = std::process::Command::new(env!("CARGO"));
+    let read =
+        cargo.args(["metadata", "--no-deps", "--format-version=1"]).current_dir(directory.join("raft-tests"));
+    let package = &serde_json::from_slice::<Value>(&read.output().unwrap().stdout).unwrap()["packages"][0];
+    assert_eq!(package["targets"][0]["name"], "simulation");
+    assert_eq!(package["dependencies"][0]["name"], "seaworthy-library");
+}
+
+/// `cargo xtask templates` builds the package.
+#[test]
 fn init_writes_a_package_on_tokio_with_its_flag() {
     let directory = directory_with("installed/tokio", &[]);
     printed(&directory, "init --adapter tokio", 0);
@@ -132,7 +145,7 @@ fn init_writes_a_package_on_tokio_with_its_flag() {
         cargo.args(["metadata", "--no-deps", "--format-version=1"]).current_dir(directory.join("my-raft"));
     let package = &serde_json::from_slice::<Value>(&read.output().unwrap().stdout).unwrap()["packages"][0];
     let names = Vec::from_iter(package["dependencies"].as_array().unwrap().iter().map(|it| &it["name"]));
-    assert_eq!(names, ["seaworthy", "seaworthy-tokio", "tokio"]);
+    assert_eq!(names, ["seaworthy", "seaworthy-tokio", "serde", "tokio"]);
     let settings = fs::read_to_string(directory.join("my-raft/.cargo/config.toml")).unwrap();
     assert!(settings.ends_with("[build]\nrustflags = [\"--cfg\", \"tokio_unstable\"]\n"), "{settings}");
 }

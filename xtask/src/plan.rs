@@ -139,7 +139,7 @@ static TASKS: &[Task] = &[
     task("page-speed", When::Night, pages::speed, "a long HTML report is fast").with(Priority::Alone),
     task("first-build", When::Night, first_build::run, "the cost of the README's commands from cold")
         .with(Priority::Alone),
-    task("templates", When::Night, templates::run, "the speed of the Rust adapters that `init` writes")
+    task("templates", When::Night, templates::run, "the Rust packages that `init` writes, and their speed")
         .with(Priority::Alone),
     task("picture", When::ByName, pages::picture, "write docs/report.png, which the README shows"),
     task("playground", When::ByName, playground::run, "write playground.html"),

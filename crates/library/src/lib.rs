@@ -23,7 +23,11 @@
 //!     .serve()
 //! }
 //!
-//! proptest!(cases(20), |(scenario in cluster(node).search())| check(&scenario)?);
+//! #[test]
+//! # fn also_hidden() {}
+//! fn the_library_survives_random_faults() {
+//!     proptest!(cases(20), |(scenario in cluster(node).search())| check(&scenario)?);
+//! }
 //! ```
 //!
 //! `seaworthy init --library` writes a complete test, and `docs/your-raft.md` is the guide.

@@ -5,11 +5,11 @@ use crate::parts::wire::{Json, decode, encode};
 use crate::parts::{Part, process};
 use crate::service::{Function, Functions, Service};
 use crate::{Member, Node, TestNode, client};
+use seaworthy::client::block_on;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::fmt::Debug;
 use std::pin::Pin;
-use tokio::runtime::Handle;
 
 type Start<R> = Box<dyn FnOnce(Node) -> Pin<Box<dyn Future<Output = R>>>>;
 
@@ -79,13 +79,18 @@ impl<R: Send + Sync + 'static> Library<R> {
 
     /// Adds a function that answers the [calls](Node::call) with a request of the type `Q`. It also gets the
     /// id of the caller. Add one for each type of request.
+    ///
+    /// # Panics
+    ///
+    /// If another function answers that type.
     pub fn answer<Q: DeserializeOwned + 'static, A: Serialize>(
         mut self,
         run: impl AsyncFn(&R, u64, Q) -> A + Send + Sync + 'static,
     ) -> Self {
         let answer =
             async move |raft: &R, (from, body): (u64, Json)| encode(&run(raft, from, decode(&body)).await);
-        self.functions.answers.insert(kind_of::<Q>(), function(answer));
+        let earlier = self.functions.answers.insert(kind_of::<Q>(), function(answer));
+        assert!(earlier.is_none(), "two functions answer `{}`", kind_of::<Q>());
         self
     }
 
@@ -172,6 +177,7 @@ fn function<R, Input, Output>(
     run: impl AsyncFn(&R, Input) -> Output + Send + Sync + 'static,
 ) -> Function<R, Input, Output> {
     Box::new(move |raft, input, limit| {
-        Handle::current().block_on(async { tokio::time::timeout(limit, run(raft, input)).await.ok() })
+        // Inside tokio's own `block_on`, a library could not call `blocking_send` and the like.
+        block_on(async { tokio::time::timeout(limit, run(raft, input)).await.ok() })
     })
 }

@@ -102,10 +102,10 @@ impl Replica {
     }
 
     pub(crate) fn restore(&mut self, snapshot: &[u8]) {
-        if snapshot.is_empty() {
-            return self.replace([]);
-        }
+        let snapshot: &[u8] = if snapshot.is_empty() { b"[]" } else { snapshot };
         match serde_json::from_slice::<Vec<Command>>(snapshot) {
+            // A library that resumes may load an old snapshot, and then go on after its last command.
+            Ok(commands) if self.resumes && self.applied.starts_with(&commands) => {}
             Ok(commands) => self.replace(commands),
             Err(_) => disagree(&format!("it restores {}, which is no snapshot of a node", quoted(snapshot))),
         }
@@ -149,7 +149,7 @@ impl Replica {
     const fn advice(&self, position: usize) -> &'static str {
         if position == 1 && self.restarts > 0 && !self.resumes {
             "; the store is empty after a restart, so call `resumes` if the library does not apply its log \
-             again"
+             again, or leave crashes out of the search if it keeps nothing on its disk"
         } else {
             ""
         }

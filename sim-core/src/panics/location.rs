@@ -4,7 +4,7 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 26] = [
+const PACKAGES: [(&str, &str); 27] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-campaign", "crates/campaign/"),
@@ -16,6 +16,7 @@ const PACKAGES: [(&str, &str); 26] = [
     ("seaworthy-fuzz", "crates/fuzz/"),
     ("seaworthy-kernel", "engines/kernel/"),
     ("seaworthy-kv", "crates/kv/"),
+    ("seaworthy-library", "crates/library/"),
     ("seaworthy-linux", "engines/linux/"),
     ("seaworthy-native", "engines/native/"),
     ("seaworthy-node", "crates/node/"),

@@ -16,7 +16,12 @@ fn code_in_the_guides_is_tested() {
     let read = |path: &str| fs::read_to_string(root.join(path)).expect(path);
     let here = ["library/readme", "library/bank", "it/guide/lock", "it/guide/voter"]
         .map(|name| read(&format!("tests/{name}.rs")));
-    let small = ["templates/rust/main.rs", "templates/rust/adapter.rs", "templates/tokio/adapter.rs"];
+    let small = [
+        "templates/library/main.rs",
+        "templates/rust/main.rs",
+        "templates/rust/adapter.rs",
+        "templates/tokio/adapter.rs",
+    ];
     let of_example = ["main", "locks", "client"]
         .map(|name| read(&format!("examples/native/openraft/tests/simulation/{name}.rs")));
     let of_template = read("templates/server/test.rs");
@@ -25,7 +30,7 @@ fn code_in_the_guides_is_tested() {
         ("docs/testing-your-code.md", here.join("\n"), 5),
         ("docs/test-reference.md", here.join("\n") + &of_example.join("\n") + &of_template, 4),
         ("docs/applications.md", read("integrations/openraft/tests/stores/guide.rs"), 4),
-        ("docs/your-raft.md", small.map(read).join("\n"), 4),
+        ("docs/your-raft.md", small.map(read).join("\n"), 5),
     ] {
         let lines = programs.split_inclusive('\n');
         let programs = String::from_iter(lines.filter(|line| !NOT_SHOWN.contains(&line.trim())));

@@ -1,4 +1,4 @@
-//! Builds the packages of `init --adapter rust` and `tokio` as a user does, and measures their speed.
+//! Builds the packages of `init --adapter` and `init --library` as a user does, and times the adapters.
 
 use crate::builds;
 use crate::job::{Job, read, write};
@@ -6,6 +6,7 @@ use crate::processor_time;
 use crate::program::Program;
 use anyhow::{Result, ensure};
 use std::env::consts::EXE_SUFFIX;
+use std::path::PathBuf;
 
 const RUNS: u64 = 2_000;
 
@@ -25,15 +26,23 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         job.note(&format!("--adapter {template}: {rate} runs per processor second; 1,000 runs repeat"));
         ensure!(rate >= RATE_MIN, "expected at least {RATE_MIN} runs per processor second");
     }
-    Ok(())
+
+    let directory = init(job, "--library", "library")?;
+    let mut cargo = builds::cargo_in(job, "template-library", "test --quiet");
+    job.run(cargo.current_dir(directory).env("PROPTEST_RNG_SEED", "1")).map(drop)
 }
 
-/// Writes a package, runs its test, and returns its release build.
-fn build<'a>(job: &'a Job<'a>, template: &str) -> Result<Program<'a>> {
-    Program::new(job, &builds::seaworthy(job)?)
-        .passes(&format!("init --adapter {template} $TMP/{template}"))?;
-    let directory = job.temporary(template);
+/// Writes a package, and returns its directory.
+fn init(job: &Job, options: &str, name: &str) -> Result<PathBuf> {
+    Program::new(job, &builds::seaworthy(job)?).passes(&format!("init {options} $TMP/{name}"))?;
+    let directory = job.temporary(name);
     write(directory.join("Cargo.lock"), read("Cargo.lock")?)?;
+    Ok(directory)
+}
+
+/// Writes the package of an adapter, runs its test, and returns its release build.
+fn build<'a>(job: &'a Job<'a>, template: &str) -> Result<Program<'a>> {
+    let directory = init(job, &format!("--adapter {template}"), template)?;
 
     if template == "tokio" {
         // Users get the latest tokio, and we rely on its unstable hooks.

@@ -83,6 +83,9 @@ impl Judge {
                 let mut outside = Outside::new(programs.clone().any(Recognition::has_stale_reads));
                 if let Some(client) = programs.next() {
                     outside.queue.declare(client);
+                    let is_unchecked =
+                        |(properties, _): &(Vec<_>, _)| properties.contains(&Property::StateMachineSafety);
+                    outside.compares_replicas = !client.unchecked.iter().any(is_unchecked);
                 }
                 self.outside = Some(Box::new(outside));
             }

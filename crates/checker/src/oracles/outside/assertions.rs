@@ -5,10 +5,16 @@ use seaworthy_record::record::{Assertion, AssertionKind};
 use seaworthy_record::violation::{Facts, Property};
 use sim_core::{ProcessId, Stamp};
 
-pub(super) fn report(assertion: &Assertion, stamp: Stamp, node: ProcessId, violations: &mut Violations) {
+/// Reports a failed assertion. An agreement fails as any other, unless the server declares `compares_replicas`.
+pub(super) fn report(
+    assertion: &Assertion,
+    compares_replicas: bool,
+    stamp: Stamp,
+    node: ProcessId,
+    violations: &mut Violations,
+) {
     let Assertion { kind, message, location, details, .. } = assertion;
-    // That property is waived unless the server declares `compares_replicas`.
-    if *kind == AssertionKind::Agreement && !violations.is_waived(Property::StateMachineSafety) {
+    if *kind == AssertionKind::Agreement && compares_replicas {
         let details = details.trim_matches('"').to_string();
         return violations
             .add(Property::StateMachineSafety, stamp, node, || Facts::ReplicasDisagree { details });

@@ -47,6 +47,8 @@ pub(super) struct Outside {
     pub(super) queue: Queue,
     store: Store,
     has_stale_reads: bool,
+    /// Whether the nodes compare the commands that they apply.
+    pub(super) compares_replicas: bool,
     /// The records at which nodes have stopped.
     crashes: BTreeSet<u64>,
     last_crashes: LastCrashes,
@@ -118,6 +120,7 @@ impl Outside {
             queue: Queue::default(),
             store: Store::default(),
             has_stale_reads,
+            compares_replicas: false,
             crashes: BTreeSet::new(),
             last_crashes: LastCrashes::new(),
             is_undecided: false,
@@ -161,7 +164,7 @@ impl Outside {
                 ProgramNote::Client(note) => self.client_note(stamp, process, note, violations),
                 ProgramNote::Printed(line) => self.last_lines.get_or_default(process).add(stamp.at, line),
                 ProgramNote::Assertion(assertion) if assertion.is_violation() => {
-                    assertions::report(assertion, stamp, process, violations);
+                    assertions::report(assertion, self.compares_replicas, stamp, process, violations);
                 }
                 _ => {}
             },
