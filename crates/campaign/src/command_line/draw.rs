@@ -1,10 +1,26 @@
 //! The scenario of one run of a campaign. It depends only on the campaign and the seed of the run.
 
 use crate::results::Campaign;
+use seaworthy_failure::replay::Overrides;
 use seaworthy_fuzz::{LIMITS, Strategy, limits_for};
 use seaworthy_node::{Implementation, watchdog};
 use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;
+
+impl Campaign {
+    /// Returns its changes to each scenario.
+    #[must_use]
+    pub fn overrides(&self) -> Overrides {
+        Overrides {
+            mutation: self.mutation.clone(),
+            beyond_model: self.is_beyond_model(),
+            faults: self.faults,
+            check_anyway: self.check_anyway,
+            check_steps: self.check_steps,
+            strict: self.strict,
+        }
+    }
+}
 
 /// Returns the scenario and the limits of one run of a campaign. A written scenario keeps its own seed.
 ///

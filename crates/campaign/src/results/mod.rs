@@ -29,7 +29,6 @@ pub use read::Reader;
 use core::num::NonZeroU8;
 use loose_ends::LooseEnds;
 use seaworthy_failure::SIM_VERSION;
-use seaworthy_failure::replay::Overrides;
 use seaworthy_fuzz::trials::Reach;
 use seaworthy_fuzz::{FaultKinds, Tally};
 use seaworthy_record::text::json::value_of;
@@ -159,19 +158,6 @@ impl Campaign {
     #[must_use]
     pub const fn is_beyond_model(&self) -> bool {
         self.scenario.is_none() && !self.within_model
-    }
-
-    /// Returns its changes to each scenario.
-    #[must_use]
-    pub fn overrides(&self) -> Overrides {
-        Overrides {
-            mutation: self.mutation.clone(),
-            beyond_model: self.is_beyond_model(),
-            faults: self.faults,
-            check_anyway: self.check_anyway,
-            check_steps: self.check_steps,
-            strict: self.strict,
-        }
     }
 
     /// Returns whether another program ran the other campaign, as far as is known.
