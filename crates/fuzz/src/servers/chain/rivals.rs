@@ -15,7 +15,7 @@ use sim_core::Latency;
 const SLOW: Percent = Percent(25);
 
 impl Chain<'_, '_> {
-    /// Lets two quorums elect a leader, one after the other and from the same state. Each leader gets a write.
+    /// Lets two quorums elect a leader, one after the other and from the same state. Each leader gets writes.
     pub(super) fn elect_rivals(&mut self) {
         let voters = self.drawing.shuffled_voters();
         let side = (voters.len() - 1) / 2;
@@ -32,11 +32,11 @@ impl Chain<'_, '_> {
         self.elect(&first, &pivots);
         self.steps.push(partition_into(vec![self.drawing.victims.with_other_roles(first.clone())]));
         self.steps.push(self.habits.crash.step(pivots.clone()));
-        self.put(self.leader(), 0, STRANDING);
+        self.write_to_winner();
         self.set_latency(&first, &pivots, usual);
 
         self.elect(&second, &pivots);
-        self.put(self.leader(), 0, Percent(100));
+        self.write_to_winner();
         self.steps.push(end_of_partition());
         self.wait(Percent(100));
     }
@@ -53,6 +53,13 @@ impl Chain<'_, '_> {
         self.pick(LEADER, 1, candidates.clone());
         let within = self.drawing.scenario.raft.election_timeout.1;
         self.steps.push(try_leader(candidates.clone(), Some(name(LEADER)), within));
+    }
+
+    /// Makes two writes, because the first may only find that the crash has closed the client's connection.
+    fn write_to_winner(&mut self) {
+        for _ in 0..2 {
+            self.put(self.leader(), 0, Percent(STRANDING.0 / 2));
+        }
     }
 
     fn set_latency(&mut self, from: &Target, to: &Target, latency: Latency) {
