@@ -25,7 +25,7 @@ pub(crate) fn start(
     let path = directory.join("log");
     let found = if path.try_exists()? { read(&fs::read(&path)?) } else { State::default() };
 
-    // The file may end in half a line, and what a failed sync has left in it is not durable. So write it again.
+    // Write the file again: it may end in half a line, and what a failed sync has left is not durable.
     let next = directory.join("log.next");
     let stored = Stored { file: File::create(&next)?, found, host };
     let (term, vote, entries) = stored.found.clone();

@@ -5,7 +5,7 @@ use crate::parts::wire::decode;
 use crate::request::{Request, Task};
 use crate::service::Functions;
 use crate::store::{Answer, Operation};
-use seaworthy::client::{Client, Result, revision};
+use seaworthy::client::{Client, Node, Result, revision};
 
 /// Serves the simulator until the process ends.
 pub(crate) fn serve<R>(functions: &Functions<R>) {
@@ -33,11 +33,9 @@ pub(crate) fn serve<R>(functions: &Functions<R>) {
     }
     if functions.join.is_some() {
         client = client
-            .join(async |to, node| {
-                to.call(Request::Anywhere(Task::Join(node.index as usize))).await.map(drop)
-            })
+            .join(async |to, node| to.call(Request::Anywhere(Task::Join(number_of(node)))).await.map(drop))
             .remove(async |to, node| {
-                to.call(Request::Anywhere(Task::Remove(node.index as usize))).await.map(drop)
+                to.call(Request::Anywhere(Task::Remove(number_of(node)))).await.map(drop)
             });
     }
     for name in functions.operations.keys() {
@@ -46,6 +44,10 @@ pub(crate) fn serve<R>(functions: &Functions<R>) {
             client.administer(name, async move |to| to.call(Request::Here(task.clone())).await.map(drop));
     }
     api::serve(client);
+}
+
+fn number_of(node: &Node) -> usize {
+    node.index.try_into().expect("a cluster has fewer nodes")
 }
 
 async fn execute(to: &mut Api, operation: Operation) -> Result<Option<String>> {

@@ -41,11 +41,6 @@
 // | `service.rs`, `request.rs` | answer the clients and the other nodes |
 // | `parts/` | what the crate for openraft and the example for Maelstrom use too |
 
-#![expect(
-    clippy::disallowed_methods,
-    reason = "nodes and clients are guests: their clocks, threads and environment are simulated"
-)]
-
 mod client;
 mod cluster;
 mod library;

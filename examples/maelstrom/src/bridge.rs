@@ -1,7 +1,7 @@
 //! Carries the lines of one program to the other nodes, and turns the requests of clients into such lines.
 //!
-//! Node 0 is `n0`. Each request has a client of its own, such as `c7`, whose number modulo the number of nodes
-//! is the node that waits for the reply. So any node can answer a request that was forwarded to it.
+//! Node 0 is `n0`. Each request has a client of its own, such as `c7`, whose number modulo the number of
+//! nodes is the node that waits for the reply. So any node can answer a request that was forwarded to it.
 
 use crate::numbers::Numbers;
 use seaworthy_library::parts::process::{self, or_stop};
@@ -165,7 +165,9 @@ impl Bridge {
         match self.node_of(&dest) {
             None => {
                 let text = format!("Seaworthy has no `{dest}`");
-                let error = json!({ "type": "error", "in_reply_to": body["msg_id"], "code": NODE_NOT_FOUND, "text": text });
+                let error = json!({
+                    "type": "error", "in_reply_to": body["msg_id"], "code": NODE_NOT_FOUND, "text": text
+                });
                 self.tell_program(&dest, error);
             }
             Some(node) if node != self.index => {

@@ -25,6 +25,7 @@ fn code_in_the_guides_is_tested() {
     let of_example = ["main", "locks", "client"]
         .map(|name| read(&format!("examples/native/openraft/tests/simulation/{name}.rs")));
     let of_template = read("templates/server/test.rs");
+
     for (page, programs, count) in [
         ("README.md", read("templates/first_test.rs"), 1),
         ("docs/testing-your-code.md", here.join("\n"), 5),

@@ -87,7 +87,8 @@ impl Warning {
             // Faults keep a correct server from answering, and the liveness check still demands service.
             Self::FewAnswers(_) => Class::Legal,
 
-            // The user has limited the runs, their faults or their time. The extent of a campaign says if any are lacking.
+            // The user has limited the runs, their faults or their time. The extent of a campaign says if any
+            // are lacking.
             Self::NeverChecked(_)
             | Self::FaultsLeftOut(_)
             | Self::MissedSizes(_)

@@ -212,7 +212,8 @@ impl Facts {
                 duration(*within)),
             Self::ClientAssertion { name, details } =>
                 format!("the assertion \"{name}\" failed{}", last(details)),
-            Self::ReplicasDisagree { details } => format!("{node} differs from another replica{}", last(details)),
+            Self::ReplicasDisagree { details } =>
+                format!("{node} differs from another replica{}", last(details)),
             Self::ServerWarning { warning, what } => format!("`fail_on` names `{warning}`: {what}"),
             Self::ServerAssertion { message, location, details } => {
                 let at = if location.is_empty() { "" } else { " at " };

@@ -38,10 +38,14 @@ pub fn request_by_names<T: Serialize>(request: &T) -> MessageFacts {
 pub fn reply_by_names<T: Serialize>(request: MessageFacts, reply: &T) -> MessageFacts {
     let value = serde_json::to_value(reply).unwrap_or_default();
     let fields = Fields::of::<T>(&value);
-    let is_known = !matches!(request, MessageFacts::Other { .. });
-    let answer = fields.number(TERM).zip(fields.answer()).filter(|_| is_known);
-    let facts = answer.map(|(term, agrees)| reply_facts(request, term, agrees));
-    facts.filter(|facts| !fields.accepts_less(*facts)).unwrap_or_else(|| MessageFacts::other("Reply", 0))
+    if !matches!(request, MessageFacts::Other { .. })
+        && let Some((term, agrees)) = fields.number(TERM).zip(fields.answer())
+        && let facts = reply_facts(request, term, agrees)
+        && !fields.accepts_less(facts)
+    {
+        return facts;
+    }
+    MessageFacts::other("Reply", 0)
 }
 
 /// The contents of a message, outside its lists.
@@ -95,7 +99,7 @@ impl<'a> Fields<'a> {
         self.get(names) == Some(&Value::Bool(true))
     }
 
-    /// Returns the only boolean, if it says yes or no. Next to another, it may only say that a call has worked.
+    /// Returns the only boolean, if it says yes or no. One of two may only say that a call has worked.
     fn answer(&self) -> Option<bool> {
         let is_flag = |name: &str| PRE_VOTE.contains(&name);
         let mut booleans = self.values.iter().filter(|(name, value)| value.is_boolean() && !is_flag(name));

@@ -1,8 +1,8 @@
 //! Runs the closures of `spawn_blocking` in their order, and never at the same time as a task.
 //!
 //! tokio gets one thread for them, which ends when it has no work. The seed decides when a new thread begins:
-//! when the task that has caused it yields, or only when all tasks are idle. The runtime then waits until that
-//! thread ends.
+//! when the task that has caused it yields, or only when all tasks are idle. The runtime then waits until
+//! that thread ends.
 //!
 //! A further thread sleeps in a closure of ours. While any closure is unfinished, tokio does not advance its
 //! paused clock by itself, and names its next timer instead.

@@ -124,7 +124,7 @@ fn blocking_closures_run_in_order_after_their_task_yields() {
     }
 }
 
-/// Returns the kinds of the actions of a node that writes in a closure, and then sends without waiting for it.
+/// Returns the kinds of the actions of a node that writes in a closure, and sends without waiting for it.
 fn write_in_closure_and_send(seed: u64, message: MessageFacts) -> Vec<&'static str> {
     let script = move |probe: Probe| async move {
         let server = probe.server.clone();

@@ -32,6 +32,12 @@ fn a_log_that_is_not_synced_makes_the_replicas_differ() {
     assert!(found.contains("as command 1, it applies `"), "{found}");
 }
 
+#[test]
+fn replicas_may_differ_after_all_disks_are_wiped() {
+    let wipe = r#"{ "crash": "all" }, { "wipe": "all" }, { "restart": "all" }"#;
+    assert_eq!(failure(with_bugs(), 3, &format!("{}, {wipe}", put("1", "0"))), "");
+}
+
 /// Fails as soon as the search finds the bug that `BUG` names, or searches the correct Raft without it.
 #[test]
 #[ignore = "slow"]

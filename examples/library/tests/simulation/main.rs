@@ -1,4 +1,4 @@
-//! Runs the test that `seaworthy init --library` writes, the same Raft with bugs, and other shapes of library.
+//! Runs the test that `seaworthy init --library` writes, its Raft with bugs, and other shapes of library.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 

@@ -1,5 +1,5 @@
-//! A library that is no Raft: the first node passes each command to all members. It is enough for runs without
-//! faults, and its bugs are easy to place.
+//! A library that is no Raft: the first node passes each command to all members. It is enough for runs
+//! without faults, and its bugs are easy to place.
 
 use crate::{failure, put, run};
 use seaworthy_library::prelude::*;

@@ -32,13 +32,24 @@ impl raft::StateMachine for Host {
     }
 }
 
-/// Applies the entries after the saved position. With `has_snapshots`, that position has a snapshot.
-fn apply_lazily(node: &Node, entries: mpsc::Receiver<(u64, Entry)>, has_snapshots: bool) {
+/// The snapshot that a library restores at its start.
+#[derive(Clone, Copy)]
+enum Restores {
+    None,
+    Empty,
+    /// That of its saved position.
+    Latest,
+}
+
+/// Applies the entries after the saved position.
+fn apply_lazily(node: &Node, entries: mpsc::Receiver<(u64, Entry)>, restores: Restores) {
     let path = node.directory().join("position");
     let saved = fs::read(&path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
     let (position, snapshot): (u64, Vec<u8>) = saved.unwrap_or_default();
-    if has_snapshots {
-        node.restore(snapshot);
+    match restores {
+        Restores::None => {}
+        Restores::Empty => node.restore([]),
+        Restores::Latest => node.restore(snapshot),
     }
 
     for (index, entry) in entries.iter().filter(|(index, _)| *index > position) {
@@ -52,7 +63,7 @@ fn apply_lazily(node: &Node, entries: mpsc::Receiver<(u64, Entry)>, has_snapshot
 }
 
 /// Returns a library that applies entries on a thread, and skips those that it has applied before a restart.
-fn lazy(has_snapshots: bool) -> Library<raft::Raft> {
+fn lazy(restores: Restores) -> Library<raft::Raft> {
     library(async move |node| {
         let config = Config {
             id: node.id() as Id,
@@ -64,7 +75,7 @@ fn lazy(has_snapshots: bool) -> Library<raft::Raft> {
         };
         let (entries, received) = mpsc::channel();
         let own = node.clone();
-        thread::spawn(move || apply_lazily(&own, received, has_snapshots));
+        thread::spawn(move || apply_lazily(&own, received, restores));
         files::start(config, node.directory(), Host { node, entries }).expect("the disk works")
     })
     .answer(async |raft, from, request| block_on(raft.receive(from as Id, request)))
@@ -72,28 +83,36 @@ fn lazy(has_snapshots: bool) -> Library<raft::Raft> {
 
 #[test]
 fn resumes() -> TestNode {
-    lazy(false).propose(async |raft, command| raft.write(command).await).resumes().serve()
+    lazy(Restores::None).propose(async |raft, command| raft.write(command).await).resumes().serve()
+}
+
+/// It restores a snapshot that is older than the position at which it resumes.
+#[test]
+fn resumes_after_snapshot() -> TestNode {
+    lazy(Restores::Empty).propose(async |raft, command| raft.write(command).await).resumes().serve()
 }
 
 #[test]
 fn resumes_unannounced() -> TestNode {
-    lazy(false).propose(async |raft, command| raft.write(command).await).serve()
+    lazy(Restores::None).propose(async |raft, command| raft.write(command).await).serve()
 }
 
 /// Its followers drop commands without an error, and its leader commits each twice.
 #[test]
 fn has_snapshots_and_commits_twice() -> TestNode {
     let propose = async |raft: &raft::Raft, command: Vec<u8>| {
-        _ = block_on(raft.write(command.clone()));
+        // Inside a task of tokio, this would panic.
+        let runtime = tokio::runtime::Builder::new_current_thread().build().expect("it needs no resources");
+        _ = runtime.block_on(raft.write(command.clone()));
         _ = block_on(raft.write(command));
     };
-    lazy(true).propose(propose).serve()
+    lazy(Restores::Latest).propose(propose).serve()
 }
 
 /// Its reads wait for nothing.
 #[test]
 fn reads_at_once() -> TestNode {
-    lazy(true).propose(async |raft, command| raft.write(command).await).read(async |_| ()).serve()
+    lazy(Restores::Latest).propose(async |raft, command| raft.write(command).await).read(async |_| ()).serve()
 }
 
 /// Returns writes at each node, around restarts of one node and of all.
@@ -110,6 +129,7 @@ fn writes_and_restarts() -> String {
 #[test]
 fn a_library_may_resume_after_its_last_command_if_the_test_says_so() {
     assert_eq!(failure(cluster(resumes), 3, &writes_and_restarts()), "");
+    assert_eq!(failure(cluster(resumes_after_snapshot), 3, &writes_and_restarts()), "");
     let found = failure(cluster(resumes_unannounced), 3, &writes_and_restarts());
     assert!(found.starts_with("state_machine_safety") && found.contains("call `resumes`"), "{found}");
 }

@@ -19,8 +19,8 @@ use openraft::raft::StreamAppendResult;
 use openraft::storage::{RaftLogStorage, RaftStateMachine, Snapshot};
 use openraft::{Config, LogIdOptionExt, Raft, ReadPolicy, SnapshotPolicy};
 use openraft_0_10 as openraft;
-use serde_json::json;
 use seaworthy_library::parts::launch::Launch;
+use serde_json::json;
 use std::sync::Arc;
 use tokio::fs::{self, File};
 

@@ -5,7 +5,7 @@ use seaworthy_record::record::{Assertion, AssertionKind};
 use seaworthy_record::violation::{Facts, Property};
 use sim_core::{ProcessId, Stamp};
 
-/// Reports a failed assertion. An agreement fails as any other, unless the server declares `compares_replicas`.
+/// Reports a failed assertion. Without `compares_replicas`, an agreement fails as any other does.
 pub(super) fn report(
     assertion: &Assertion,
     compares_replicas: bool,

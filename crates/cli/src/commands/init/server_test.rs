@@ -38,8 +38,8 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
     check_new(&[(folder.join("tests/simulation/main.rs"), String::new())])?;
     write_all(&files, output)?;
 
-    let advice = "# The server spends much of a run in its own code. To make that faster, add its package and \
-                  its busiest dependencies:\n# tokio.opt-level = 1\n";
+    let advice = "# The server spends much of a run in its own code. To make that faster, add its package \
+                  and its busiest dependencies:\n# tokio.opt-level = 1\n";
     let profile = server_profile() + advice;
     let profile_path = folder.join(FOLDER).join("profile.toml");
     // The manifest may lack its last line break.

@@ -248,7 +248,7 @@ fn print_impact(
     output.offer(&one.inspection_lines)
 }
 
-/// Returns the search without crashes, if the first failure is one that a node without persistence would have.
+/// Returns the search without crashes, if a node without persistence would have the first failure.
 fn advice_on_persistence(one: &FailureKind<'_>, campaign: &CampaignConclusion<'_>) -> Option<String> {
     let Campaign { implementation, scenario, mutation, faults, .. } = campaign.results.campaign();
     let is_plain = implementation.is_some() && scenario.is_none() && mutation.is_none() && faults.is_none();

@@ -105,7 +105,9 @@ impl<A: Adapter> Server<A> {
 impl<A: Adapter> Server<A> {
     /// Hands a committed entry to the state machine. Call it for every entry, in order.
     pub fn apply(&self, index: LogIndex, entry: Entry) {
-        if let Some(sight) = self.0.sight.as_ref().filter(|_| !matches!(entry.kind, EntryKind::Command(_))) {
+        if let Some(sight) = &self.0.sight
+            && !matches!(entry.kind, EntryKind::Command(_))
+        {
             sight.note_empty_entry();
         }
         self.state().apply(index, entry);
@@ -334,8 +336,8 @@ impl<A: Adapter> State<A> {
         }
     }
 
-    /// Returns whether the node has committed only hidden entries of earlier terms since its last applied one.
-    /// It did so at an unknown time, so the checks must not take that for a commit in this term.
+    /// Returns whether all entries that are committed but not applied are hidden, and of earlier terms.
+    /// Their commit had an unknown time, so the checks must not take it for one in this term.
     fn is_unseen_old_commit(&self, commit: LogIndex, term: u64) -> bool {
         let is_old = |index| self.hidden_entry(LogIndex(index)).is_some_and(|entry| entry.term.0 < term);
         self.hidden_commits.is_some()
