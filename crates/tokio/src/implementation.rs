@@ -1,7 +1,8 @@
 //! Turns an adapter into an implementation, whose declaration says what the adapter hides.
 
 use crate::Adapter;
-use crate::node::{Settings, TokioNode};
+use crate::adapter::server::Settings;
+use crate::node::TokioNode;
 use crate::runtime::NO_FLAG;
 use crate::sight::{Hidden, Sight};
 use seaworthy_node::{Convention, Declaration, Difference, Implementation};

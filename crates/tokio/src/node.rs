@@ -1,23 +1,14 @@
 //! An adapter as a node of the simulator: each event lets time pass, spawns or wakes a task, and runs the
 //! tasks until they are idle.
 
-use crate::adapter::server::{Body, Packet};
+use crate::adapter::server::{Body, Packet, Settings};
 use crate::clock::Clock;
 use crate::runtime::Runtime;
-use crate::sight::{Hidden, Sight};
 use crate::{Adapter, Server};
 use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term, Timer};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-
-pub(crate) struct Settings<A: Adapter> {
-    pub(crate) adapter: Arc<A::Settings>,
-    pub(crate) has_blocking_storage: bool,
-    pub(crate) hidden: Hidden,
-    /// Collects what the adapter shows, during its trial run.
-    pub(crate) sight: Option<Arc<Sight>>,
-}
 
 pub(crate) struct TokioNode<A: Adapter> {
     runtime: Runtime,

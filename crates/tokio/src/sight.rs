@@ -3,10 +3,10 @@
 //! The checks and the scenarios that need more must be known before a run begins. The trial has three nodes,
 //! no faults, and no delays. It is the same each time. If it goes wrong, the runs will say why.
 
-use crate::{Status, lock};
+use crate::lock;
 use seaworthy_node::{
     Action, Actions, Configuration, Envelope, Event, Guest, GuestSettings, Implementation, LocalTime,
-    MessageFacts, Node, NodeId, Options, Payload, PersistId, Role, Start, Timer,
+    LogIndex, MessageFacts, Node, NodeId, Options, Payload, PersistId, Role, Start, Timer,
 };
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
@@ -52,10 +52,10 @@ pub(crate) struct Hidden {
 }
 
 impl Sight {
-    pub(crate) fn note_status(&self, status: Status) {
+    pub(crate) fn note_status(&self, role: Role, applied: Option<LogIndex>) {
         let seen = &mut lock(&self.0);
-        seen.role |= status.role != Role::Follower;
-        seen.applied_index |= status.applied.is_some();
+        seen.role |= role != Role::Follower;
+        seen.applied_index |= applied.is_some();
     }
 
     /// Notes that the adapter has handed over a command without its entry.

@@ -6,8 +6,9 @@ mod reports;
 mod runtime;
 mod storage;
 
+use crate::adapter::server::Settings;
 use crate::adapter::server::{Body, Packet};
-use crate::node::{Settings, TokioNode};
+use crate::node::TokioNode;
 use crate::{Adapter, Server, Status, lock, reply_facts};
 use core::convert::Infallible;
 use seaworthy_node::{

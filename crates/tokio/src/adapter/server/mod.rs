@@ -7,14 +7,15 @@ mod calls;
 mod hidden_commits;
 mod packet;
 mod roles;
+mod settings;
 mod storage;
 
 pub use calls::NoReply;
 pub(crate) use packet::{Body, Packet};
 pub use roles::Status;
+pub(crate) use settings::Settings;
 pub use storage::Written;
 
-use crate::node::Settings;
 use crate::sight::Sight;
 use crate::{Adapter, lock};
 use calls::Calls;
@@ -247,7 +248,7 @@ impl<A: Adapter> Server<A> {
     /// Notes that a task has yielded, the status of the Raft afterwards, and whether a closure is put off.
     pub(crate) fn end_poll(&self, status: Option<Status>, has_late_closure: bool) {
         if let Some((sight, status)) = self.0.sight.as_ref().zip(status) {
-            sight.note_status(status);
+            sight.note_status(status.role, status.applied);
         }
 
         let state = &mut *self.state();
