@@ -1,11 +1,13 @@
 //! A node whose random numbers come from the operating system, for `check-node` to find.
 
-use seaworthy::node::{Declaration, Implementation, MessageFacts, NodeId, Payload, Refusal};
+use seaworthy::node::{Declaration, Difference, Implementation, MessageFacts, NodeId, Payload, Refusal};
 use seaworthy_tokio::{Adapter, Server, Status, reply_facts};
 use std::time::Duration;
 
 pub(crate) fn implementation() -> Implementation {
-    seaworthy_tokio::implementation::<Unseeded>(Declaration::new("unseeded", "1.0"), ())
+    // Without this difference, nothing would show which node leads.
+    let declaration = Declaration::new("unseeded", "1.0").with_differences([Difference::AlwaysNoop]);
+    seaworthy_tokio::implementation::<Unseeded>(declaration, ())
 }
 
 /// Sends a message after each timeout, and does nothing else.

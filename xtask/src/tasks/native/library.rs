@@ -50,9 +50,9 @@ fn check_maelstrom(job: &Job, selection: &str) -> Result<()> {
     let program = Program::new(job, &builds::seaworthy(job)?).of_example("maelstrom").through(launcher);
 
     program.passes("check-node")?.prints("leaves out the faults of the kind `crashes`")?;
-    let scenario = "run examples/maelstrom/late_append.json --view none --capsules $TMP/capsules";
+    let scenario = "run examples/maelstrom/late_append.json --view none";
     program.repeats(scenario)?;
-    program.fails(&format!("{scenario} --mutation truncates --no-shrink"))?.prints("FAIL linearizability")?;
+    program.fails(&format!("{scenario} --mutation truncates"))?.prints("FAIL linearizability")?;
     if job.size >= Size::Night {
         program.passes("fuzz --seed 1 --runs 16")?.prints("were left out: crashes")?;
         program.fails("fuzz --seed 1 --runs 40 --mutation truncates --no-capsule")?;
