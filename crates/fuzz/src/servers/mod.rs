@@ -102,8 +102,9 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
 
     let mut drawing = Drawing::new(server, dealer, stream, scenario);
     // Those elections cost time, and their harm shows best in nodes that compare what they apply.
-    let compares_replicas = node.checks(Property::StateMachineSafety) && !server.prints_events;
-    drawing.elects_rivals = compares_replicas && server.names_leader();
+    let hides_elections = !server.prints_events && !node.checks(Property::ElectionSafety);
+    let compares_replicas = node.checks(Property::StateMachineSafety);
+    drawing.elects_rivals = hides_elections && compares_replicas && server.names_leader();
     if wants_upgrade
         && let Some(current) = seaworthy_node::find(&node.label())
         && let Some(previous) = current.previous()

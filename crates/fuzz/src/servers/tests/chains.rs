@@ -1,10 +1,12 @@
 //! Tests of the runs that pass the cluster from one quorum to the next.
 
-use super::{RUNS, assert_valid, offering_everything, with_everything};
+use super::{RUNS, assert_valid, offering_everything, program, with_everything};
 use crate::servers::is_chain;
 use crate::{Strategy, draw_for};
+use seaworthy_node::{ClientOperation, Declaration};
 use seaworthy_outcome::Verdict;
 use seaworthy_record::record::Record;
+use seaworthy_record::violation::Property;
 use seaworthy_runner::Run;
 use seaworthy_scenario::{Operation, Scenario, Step};
 use sim_core::Fault;
@@ -84,4 +86,21 @@ fn each_quorum_is_a_majority_that_shares_as_few_nodes_as_possible_with_the_one_b
         }
     }
     assert_eq!(Vec::from_iter(single_pivots), [3, 5]);
+}
+
+#[test]
+fn a_chain_elects_rivals_only_if_the_nodes_compare_their_replicas() {
+    let count_rivals = |unchecked: &[Property]| {
+        let mut server = program(&[ClientOperation::Put, ClientOperation::Leader], &[]);
+        server.recognition.unchecked = vec![(unchecked.to_vec(), String::new())];
+        let node = Declaration::new("server", "1").with_program(server);
+        let chains = (0..100).map(|seed| draw_for(Strategy::Portfolio, seed, &node)).filter(is_chain);
+        let chains = Vec::from_iter(chains);
+        chains.iter().for_each(assert_valid);
+        (count_with_sequence(&chains, &["set_link", "partition", "restart"]), chains.len())
+    };
+
+    let (rivals, chains) = count_rivals(&[Property::ElectionSafety]);
+    assert!(rivals == chains && chains > 5, "{rivals} of {chains}");
+    assert_eq!(count_rivals(&[Property::ElectionSafety, Property::StateMachineSafety]).0, 0);
 }
