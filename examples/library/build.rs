@@ -13,10 +13,7 @@ const CHANGES: [(&str, &str); 7] = [
         }
         self.file.sync_data()"#,
     ),
-    (
-        "(state.0, state.1) = (term, vote)",
-        r#"(state.0, state.1) = (term, vote.filter(|_| !crate::has_bug("vote_forgotten")))"#,
-    ),
+    ("vote = saved_vote;", r#"vote = if crate::has_bug("vote_forgotten") { None } else { saved_vote };"#),
     (
         "if known < entries.len() {",
         r#"let is_late = matched < self.last_index() && crate::has_bug("truncates_at_late_message");

@@ -37,17 +37,20 @@ pub(crate) fn start(
 }
 
 fn read(bytes: &[u8]) -> State {
-    let mut state = State::default();
+    let (mut term, mut vote, mut log) = State::default();
     for change in bytes.split(|byte| *byte == b'\n').map_while(|line| serde_json::from_slice(line).ok()) {
         match change {
-            Change::Vote { term, vote } => (state.0, state.1) = (term, vote),
+            Change::Vote { term: saved_term, vote: saved_vote } => {
+                term = saved_term;
+                vote = saved_vote;
+            }
             Change::Entries { first, entries } => {
-                state.2.truncate(first as usize - 1);
-                state.2.extend(entries);
+                log.truncate(first as usize - 1);
+                log.extend(entries);
             }
         }
     }
-    state
+    (term, vote, log)
 }
 
 /// Adds the storage to a transport and a state machine.

@@ -82,6 +82,17 @@ fn a_kind_that_is_left_out_does_not_occur_among_all_the_others() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn disks_corrupt_data_only_if_data_loss_is_chosen_too() {
+    let directory = directory("corruption", &[]);
+    for (kinds, corrupts) in [("crashes,disks", false), ("crashes,disks,data_loss", true)] {
+        let report = report(&directory, &format!("fuzz --seed 1 --runs 100 --faults {kinds}"), 0);
+        let faults = &report["tally"]["disk_faults"];
+        assert_eq!(faults["rot"] != 0 || faults["misdirect_write"] != 0, corrupts, "{kinds}");
+    }
+}
+
+#[test]
 fn no_run_of_a_campaign_without_crashes_has_a_restart() {
     let directory = directory("campaign", &[]);
     for (kinds, has_restart) in [("partitions,messages", false), ("crashes", true)] {

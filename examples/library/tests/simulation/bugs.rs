@@ -35,7 +35,10 @@ fn a_log_that_is_not_synced_makes_the_replicas_differ() {
 #[test]
 fn replicas_may_differ_after_all_disks_are_wiped() {
     let wipe = r#"{ "crash": "all" }, { "wipe": "all" }, { "restart": "all" }"#;
-    assert_eq!(failure(with_bugs(), 3, &format!("{}, {wipe}", put("1", "0"))), "");
+    let outcome = run(with_bugs(), 3, &format!("{}, {wipe}", put("1", "0"))).expect("the run has a verdict");
+    assert_eq!(outcome.violations, []);
+    let warnings = format!("{:?}", outcome.caveats);
+    assert!(warnings.contains("the same commands in the same order` failed on node"), "{warnings}");
 }
 
 /// Fails as soon as the search finds the bug that `BUG` names, or searches the correct Raft without it.
